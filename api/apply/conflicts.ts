@@ -1,9 +1,9 @@
 /** Conflicts: fields that an apply would change but other managers own. The messages match Kubernetes. */
-import { goQuote } from '../meta/go-text.ts';
+import { compareText, goQuote } from '../meta/go-text.ts';
 import { newApplyConflict, type StatusError } from '../meta/status.ts';
 import { hasPath, pathsOf, type FieldSet } from './field-set.ts';
 import { managerInfo, type ManagerId, type VersionedSet } from './managed.ts';
-import { compareText, pathText, type PathElement } from './path-element.ts';
+import { pathText, type PathElement } from './path-element.ts';
 
 export interface Conflict {
   readonly manager: ManagerId;

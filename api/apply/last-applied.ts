@@ -1,5 +1,6 @@
 /** Writes the `last-applied-configuration` annotation of client-side apply, and derives field ownership from it. */
 import { lastAppliedAnnotation } from '../meta/annotations.ts';
+import { canonicalJson } from '../meta/deep-equal.ts';
 import { isObject } from '../../base/json-object.ts';
 import { clone, setOwn } from '../meta/clone.ts';
 import { annotationsBytesMax } from '../meta/object-meta.ts';
@@ -9,9 +10,7 @@ import { checkObject } from './check-object.ts';
 import { difference, type FieldSet } from './field-set.ts';
 import { ListItemError } from './list-items.ts';
 import { fieldsOfObject } from './object-fields.ts';
-import { goJson } from '../meta/go-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
-import { compareText } from './path-element.ts';
 import { TypedError } from './typed-error.ts';
 import type { TypedSchema } from './typed-schema.ts';
 
@@ -45,20 +44,12 @@ export function fieldsOfLastApplied(live: Json, apiVersion: string, schema: Type
   }
 }
 
-/** JSON with sorted keys, like Go's maps. */
-function sortedJson(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(sortedJson).join(',')}]`;
-  if (!isObject(value)) return goJson(value);
-  const keys = Object.keys(value).sort(compareText);
-  return `{${keys.map((key) => `${goJson(key)}:${sortedJson(value[key])}`).join(',')}}`;
-}
-
 /** Returns the annotation that client-side apply would write for this configuration. */
 function lastAppliedOf(config: Json): string {
   const noted = clone(config);
   const annotations = annotationsOf(noted);
   if (annotations !== undefined) delete annotations[lastAppliedAnnotation];
-  return `${sortedJson(noted)}\n`;
+  return `${canonicalJson(noted)}\n`;
 }
 
 /** Sets the last-applied annotation to `config`, or drops it if the annotations' total size would be too large. */

@@ -1,8 +1,8 @@
 /** Identifies the items of associative lists. */
 import { memoizedByObject } from '../../base/memoized.ts';
 import { isObject } from '../../base/json-object.ts';
-import { goQuote } from '../meta/go-text.ts';
-import { compareText, keyElement, valueElement, type PathElement } from './path-element.ts';
+import { compareText, goQuote } from '../meta/go-text.ts';
+import { keyElement, valueElement, type PathElement } from './path-element.ts';
 import type { ListSchema } from './typed-schema.ts';
 
 /** Thrown if a list item cannot be identified, e.g. for lack of keys. The message matches structured-merge-diff. */

@@ -5,10 +5,9 @@
 import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../../base/json-object.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
-import { goQuote } from '../meta/go-text.ts';
+import { compareText, goQuote } from '../meta/go-text.ts';
 import type { ManagedFieldsEntry } from '../types/meta-v1.ts';
 import { emptySet, readFieldSet, sortedSet, type FieldSet } from './field-set.ts';
-import { compareText } from './path-element.ts';
 
 export interface ManagerInfo {
   readonly manager?: string;

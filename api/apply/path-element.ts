@@ -10,7 +10,7 @@
  */
 import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../../base/json-object.ts';
-import { goJson, goQuote } from '../meta/go-text.ts';
+import { compareText, goJson, goQuote } from '../meta/go-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
 
 export type PathElement = string;
@@ -74,22 +74,6 @@ function parsed(text: string): unknown {
 
 const sortedPairs = (keys: Record<string, unknown>): [string, unknown][] =>
   Object.entries(keys).sort(([a], [b]) => compareText(a, b));
-
-/** Compares by UTF-8 bytes, like Go. JavaScript compares UTF-16 units. */
-export function compareText(a: string, b: string): number {
-  const end = Math.min(a.length, b.length);
-  for (let i = 0; i < end; i++) {
-    const x = a.charCodeAt(i);
-    const y = b.charCodeAt(i);
-    if (x === y) continue;
-    // a surrogate belongs to a code point above U+FFFF, so it sorts after every other UTF-16 unit
-    const highX = x >= 0xd800 && x <= 0xdfff;
-    const highY = y >= 0xd800 && y <= 0xdfff;
-    if (highX !== highY) return highX ? 1 : -1;
-    return x - y;
-  }
-  return a.length - b.length;
-}
 
 /** The order of values of different kinds: numbers, strings, booleans, lists, maps, null. */
 function rankOf(value: unknown): number {

@@ -1,4 +1,5 @@
 /** Computes a CRD's status: its accepted names, and whether it is served. It has no side effects. */
+import { conditionOf } from '../meta/conditions.ts';
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type {
@@ -13,9 +14,6 @@ import { isCaBundle } from './validate-conversion.ts';
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 type Condition = CustomResourceDefinitionCondition;
-
-export const conditionOf = (definition: CustomResourceDefinition, type: string): Condition | undefined =>
-  definition.status?.conditions?.find((condition) => condition.type === type);
 
 export const isTrue = (definition: CustomResourceDefinition, type: string): boolean =>
   conditionOf(definition, type)?.status === 'True';

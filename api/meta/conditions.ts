@@ -1,6 +1,14 @@
-interface WithConditions {
-  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+interface Condition {
+  readonly type: string;
+  readonly status: string;
 }
+
+interface WithConditions<C extends Condition = Condition> {
+  readonly status?: { readonly conditions?: readonly C[] };
+}
+
+export const conditionOf = <C extends Condition>(object: WithConditions<C> | undefined, type: string): C | undefined =>
+  object?.status?.conditions?.find((condition) => condition.type === type);
 
 export const isConditionTrue = ({ status }: WithConditions, type: string): boolean =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;

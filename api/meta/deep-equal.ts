@@ -1,4 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
+import { compareText, goJson } from './go-text.ts';
 
 const isEmptyList = (value: unknown): boolean =>
   value === undefined || value === null || (Array.isArray(value) && value.length === 0);
@@ -51,10 +52,10 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   return keys.every((key) => Object.hasOwn(right, key) && deepEqual(left[key], right[key]));
 }
 
-/** JSON with sorted keys, so that equal values have equal strings. */
+/** JSON with sorted keys, as Go writes a map. Equal values have equal strings. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
-  if (!isObject(value)) return JSON.stringify(value) ?? 'null';
-  const fields = Object.keys(value).sort();
-  return `{${fields.map((key) => `${JSON.stringify(key)}:${canonicalJson(value[key])}`).join(',')}}`;
+  if (!isObject(value)) return goJson(value ?? null);
+  const keys = Object.keys(value).sort(compareText);
+  return `{${keys.map((key) => `${goJson(key)}:${canonicalJson(value[key])}`).join(',')}}`;
 }

@@ -44,3 +44,19 @@ export function goJson(value: unknown, indent?: number): string {
     (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 }
+
+/** Compares by UTF-8 bytes, like Go. JavaScript compares UTF-16 units. */
+export function compareText(a: string, b: string): number {
+  const end = Math.min(a.length, b.length);
+  for (let i = 0; i < end; i++) {
+    const x = a.charCodeAt(i);
+    const y = b.charCodeAt(i);
+    if (x === y) continue;
+    // a surrogate belongs to a code point above U+FFFF, so it sorts after every other UTF-16 unit
+    const highX = x >= 0xd800 && x <= 0xdfff;
+    const highY = y >= 0xd800 && y <= 0xdfff;
+    if (highX !== highY) return highX ? 1 : -1;
+    return x - y;
+  }
+  return a.length - b.length;
+}

@@ -1,4 +1,5 @@
 import type { Quantity } from '../meta/quantity.ts';
+import { isPodFinished } from '../pods/pod-phase.ts';
 import { podQuantities } from '../pods/pod-quantities.ts';
 import { qosClassOf } from '../pods/qos-class.ts';
 import type { Pod, PodAffinityTerm, ScopedResourceSelectorRequirement } from '../types/core-v1.ts';
@@ -61,7 +62,7 @@ function computeUsage(requests: QuantityList, limits: QuantityList): Map<string,
  * on a lost node from using up a namespace's quota.
  */
 function isAlive({ metadata, status }: Pod, nowMs: number): boolean {
-  if (status?.phase === 'Failed' || status?.phase === 'Succeeded') return false;
+  if (isPodFinished({ status })) return false;
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata ?? {};
   if (deletionTimestamp === undefined || deletionGracePeriodSeconds === undefined) return true;
   return nowMs <= Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1000;

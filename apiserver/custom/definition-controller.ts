@@ -2,13 +2,13 @@
  * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
  * deleted, this controller first deletes its custom objects.
  */
+import { conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { approvalCondition } from '../../api/crd/approval.ts';
 import {
   cleanupFinalizer,
-  conditionOf,
   areNamesAccepted,
   isTrue,
   withCondition,

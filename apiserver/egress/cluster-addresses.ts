@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import { formatIp, isMapped, parseIp, type IpAddress } from '../../api/meta/ip.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
@@ -29,7 +30,7 @@ export function canonicalAddress(host: string): string | undefined {
 
 /** Returns the addresses that belong to this pod alone. Pods with hostNetwork and finished pods have none. */
 function addressesOf({ spec, status }: Pod): string[] {
-  if (spec?.hostNetwork === true || status?.phase === 'Succeeded' || status?.phase === 'Failed') return [];
+  if (spec?.hostNetwork === true || isPodFinished({ status })) return [];
   const all = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
   return [...new Set(all.flatMap((ip) => (ip ? (canonicalAddress(ip) ?? []) : [])))];
 }

@@ -1,3 +1,4 @@
+import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { controllerOf } from '../../client/types.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import { tolerates } from '../../api/pods/tolerations.ts';
@@ -9,12 +10,9 @@ export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;
 
-const isLive = ({ metadata, status }: Pod): boolean =>
-  metadata?.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
-
 /** True if the pod is on the node, and is not a DaemonSet pod or a mirror pod. */
 export const isEvictableFrom = (pod: Pod, node: string): boolean =>
-  pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? '');
+  pod.spec?.nodeName === node && isPodActive(pod) && !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? '');
 
 function tolerationSecondsOf({ spec }: Pod): number {
   const toleration = spec?.tolerations?.find((each) => tolerates(each, unreachable));
@@ -47,7 +45,7 @@ export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[
   const staying = now.filter(isOnNode);
   const gone = before.filter((pod) => isOnNode(pod) && !staying.some((it) => it.metadata?.uid === pod.metadata?.uid));
   const readyLike = (pod: Pod, all: readonly Pod[]): Pod[] =>
-    all.filter((each) => controllerOf(each)?.uid === controllerOf(pod)?.uid && isLive(each) && isReady(each));
+    all.filter((each) => controllerOf(each)?.uid === controllerOf(pod)?.uid && isPodActive(each) && isReady(each));
   const isReplaced = (pod: Pod): boolean =>
     readyLike(pod, now).filter(({ spec }) => spec?.nodeName !== node).length >= readyLike(pod, before).length;
   const left = [...staying, ...gone.filter((pod) => obstacleOf(pod) !== undefined || !isReplaced(pod))];

@@ -1,7 +1,7 @@
+import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { isConflict, isNotFound } from '../../client/api-errors.ts';
 import type { ResourceClient } from '../../client/types.ts';
-import { isPodFinished } from './pod-state.ts';
 
 export interface Disruption {
   /** The reason of the DisruptionTarget condition (for a Job's podFailurePolicy). Absent for finished pods. */

@@ -1,27 +1,18 @@
-import type { Pod, PodCondition } from '../../api/types/core-v1.ts';
+import { conditionOf, isReady } from '../../api/meta/conditions.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import { asStored } from '../../base/time/stored-times.ts';
 import type { CorrectTime } from '../../base/time/stored-times.ts';
 
-export const podCondition = (pod: Pod, type: string): PodCondition | undefined =>
-  pod.status?.conditions?.find((condition) => condition.type === type);
-
-export const isPodReady = (pod: Pod): boolean => podCondition(pod, 'Ready')?.status === 'True';
-
-export const isPodFinished = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-
-/** True if the pod counts as one of its controller's replicas. */
-export const isPodActive = (pod: Pod): boolean => !isPodFinished(pod) && pod.metadata?.deletionTimestamp === undefined;
-
 /** The time at which the pod became ready (ms since 1970); undefined if it is not ready or has no valid time. */
 export function readySinceMs(pod: Pod, correct = asStored): number | undefined {
-  const condition = podCondition(pod, 'Ready');
+  const condition = conditionOf(pod, 'Ready');
   const ms = condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : NaN;
   return Number.isNaN(ms) ? undefined : correct(pod.metadata?.uid ?? '', ms);
 }
 
 /** True if the pod has been ready for at least `minReadySeconds`. */
 export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number, correct?: CorrectTime): boolean {
-  if (!isPodReady(pod)) return false;
+  if (!isReady(pod)) return false;
   if (minReadySeconds === 0) return true;
   const since = readySinceMs(pod, correct);
   return since !== undefined && since + minReadySeconds * 1000 <= nowMs;

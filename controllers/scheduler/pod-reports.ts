@@ -1,3 +1,4 @@
+import { conditionOf } from '../../api/meta/conditions.ts';
 import type { Pod, PodCondition } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -33,7 +34,7 @@ export class PodReports {
   /** Writes the reason, and the nominated node, into the pod's status. */
   async #writeCondition(pod: Pod, reason: string, message: string): Promise<void> {
     const { client, clock, log, nominations } = this.#options;
-    const before = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
+    const before = conditionOf(pod, 'PodScheduled');
     const nominatedNodeName = nominations.nodeOf(pod) ?? null;
     const observedGeneration = pod.metadata?.generation;
     const isKnown =

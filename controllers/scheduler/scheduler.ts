@@ -1,3 +1,4 @@
+import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { untilAborted } from '../../base/abort.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.ts';
@@ -116,8 +117,6 @@ export function startScheduler(options: SchedulerOptions): Scheduler {
   );
 }
 
-const isFinished = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
-
 const partsOf = ({ metadata, spec, status }: Node): string =>
   JSON.stringify([metadata?.labels, spec, status?.allocatable, status?.declaredFeatures]);
 
@@ -173,7 +172,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       const changes = cache.setPod(pod);
       waiting.remove(pod);
       for (const { change, pod: other } of changes) loop.changed(change, other);
-    } else if (isOurs(pod) && !pod.metadata?.deletionTimestamp && !isFinished(pod)) {
+    } else if (isOurs(pod) && isPodActive(pod)) {
       // If the pod is assumed and no longer waiting, we have just bound it, so this update without a node is stale.
       if (cache.isAssumed(uid) && !waiting.has(pod)) return;
       // keep the node that a previous scheduler nominated for this pod

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
 import { conditionOf } from './object.ts';
 import type { AnyObject } from './object.ts';
@@ -39,7 +40,7 @@ export function podStateText(pod: Pod): string {
   const phase = status?.reason || status?.phase || 'Pending';
   const scheduled = conditionOf(pod as AnyObject, 'PodScheduled');
   const isReady = conditionOf(pod as AnyObject, 'Ready')?.status === 'True';
-  const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  const isOver = isPodFinished(pod);
   if (metadata?.deletionTimestamp !== undefined && !isOver) {
     return status?.reason === 'NodeLost' ? 'Unknown' : 'Terminating';
   }

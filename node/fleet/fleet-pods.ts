@@ -1,4 +1,5 @@
 import { isReady } from '../../api/meta/conditions.ts';
+import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -33,13 +34,11 @@ export interface FleetPodsOptions {
 const workers = 16;
 const byNode = 'node';
 
-const isFinal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
-
 /** True if the pod's status needs no further update until someone changes the pod. */
 function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
   // if an init container fails, the pod's phase becomes Failed while its sidecars are still running
-  if (isFinal(pod)) return !pod.status?.initContainerStatuses?.some(({ state }) => state?.running);
+  if (isPodFinished(pod)) return !pod.status?.initContainerStatuses?.some(({ state }) => state?.running);
   // a readiness gate can make a ready pod unready at any time
   if (pod.spec?.readinessGates?.length) return false;
   const deadline = pod.spec?.activeDeadlineSeconds;
@@ -137,7 +136,7 @@ export class FleetPods {
   #onPod(pod: Pod): void {
     if (isSlim(pod)) this.#times.forget(pod.metadata?.uid ?? '');
     const ips = reportedIps(pod);
-    if (isFinal(pod)) this.#release(pod);
+    if (isPodFinished(pod)) this.#release(pod);
     else if (ips.length > 0 && !ips.some((ip) => this.#options.hostIps.includes(ip))) {
       this.#addressesOf(pod)?.reserve(ips);
       this.#given.set(pod.metadata?.uid ?? '', ips);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
@@ -233,8 +234,7 @@ class NodeKubelet implements Kubelet {
   async #refreshVolumes(): Promise<void> {
     for (const pod of this.#podList()) {
       if (this.#stopping) return;
-      const hasEnded = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-      if (!hasEnded && pod.metadata?.deletionTimestamp === undefined) await this.#actions.refreshVolumes(pod);
+      if (isPodActive(pod)) await this.#actions.refreshVolumes(pod);
     }
   }
 

@@ -20,21 +20,6 @@ export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
   return a.length - b.length;
 };
 
-/** Compares by code point, which equals UTF-8 byte order. JavaScript's `<` orders surrogate pairs differently. */
-export const compareStrings = (a: string, b: string): number => {
-  if (a === b) return 0;
-  const shared = Math.min(a.length, b.length);
-  for (let index = 0; index < shared; index++) {
-    const left = a.charCodeAt(index);
-    const right = b.charCodeAt(index);
-    if (left === right) continue;
-    const leftSurrogate = left >= 0xd800 && left <= 0xdfff;
-    const rightSurrogate = right >= 0xd800 && right <= 0xdfff;
-    return leftSurrogate === rightSurrogate ? left - right : leftSurrogate ? 1 : -1;
-  }
-  return a.length - b.length;
-};
-
 export const asNumeric = (value: CelValue): bigint | number | undefined => {
   if (typeof value === 'bigint' || typeof value === 'number') return value;
   return value instanceof CelUint ? value.value : undefined;

@@ -1,10 +1,11 @@
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint, divide, modulo } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { asNumeric, celEqual, compareBytes, compareStrings } from './equality.ts';
+import { asNumeric, celEqual, compareBytes } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import type { CelList } from '../values.ts';
 import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue } from '../values.ts';
 import { bothOf, shorterOf } from './costs.ts';
+import { compareText } from '../../meta/go-text.ts';
 
 const num = (value: CelValue): number => value as number;
 const int = (value: CelValue): bigint => value as bigint;
@@ -36,7 +37,7 @@ export const compareValues = (a: CelValue, b: CelValue): number => {
     if (Number.isNaN(left) || Number.isNaN(right)) throw new EvaluationError('NaN values cannot be ordered');
     return left < right ? -1 : left > right ? 1 : 0;
   }
-  if (typeof a === 'string' && typeof b === 'string') return compareStrings(a, b);
+  if (typeof a === 'string' && typeof b === 'string') return compareText(a, b);
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b);
   if (a instanceof Uint8Array && b instanceof Uint8Array) return compareBytes(a, b);
   if (a instanceof CelTimestamp && b instanceof CelTimestamp) return a.nanos < b.nanos ? -1 : a.nanos > b.nanos ? 1 : 0;

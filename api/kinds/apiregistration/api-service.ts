@@ -1,3 +1,4 @@
+import { conditionOf } from '../../meta/conditions.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { base64Length } from '../../meta/base64.ts';
@@ -97,7 +98,7 @@ export const apiService = kind<APIService>({
   columns: {
     cells: (object, nowMs) => {
       const { service } = object.spec ?? {};
-      const available = object.status?.conditions?.find(({ type }) => type === 'Available');
+      const available = conditionOf(object, 'Available');
       const reasonSuffix = available?.status !== 'True' && available?.reason ? ` (${available.reason})` : '';
       return [
         nameOf(object),

@@ -1,4 +1,5 @@
 import { age, nameOf, none, orNone, unknown } from '../../columns/cell-text.ts';
+import { conditionOf } from '../../meta/conditions.ts';
 import { duplicate, forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { fieldOr, fieldPaths } from '../../meta/fields.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
@@ -81,7 +82,7 @@ function roles(node: Node): string {
 }
 
 function status(node: Node): string {
-  const ready = node.status?.conditions?.find((condition) => condition.type === 'Ready');
+  const ready = conditionOf(node, 'Ready');
   const text = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady';
   return node.spec?.unschedulable ? `${text},SchedulingDisabled` : text;
 }

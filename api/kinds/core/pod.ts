@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../pods/pod-phase.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { fieldAt, fieldOr, fieldPaths, metadataLabels } from '../../meta/fields.ts';
@@ -22,12 +23,11 @@ import {
   validatePodUpdate,
 } from './pod-validation.ts';
 
-const finished = new Set(['Succeeded', 'Failed']);
 const graceSecondsDefault = 30;
 
 /** Returns the grace period for a deletion. It is 0 if the pod has no node or has finished. */
 function graceSecondsOf(pod: Pod, requested: number | undefined): number {
-  if (!pod.spec?.nodeName || finished.has(pod.status?.phase ?? '')) return 0;
+  if (!pod.spec?.nodeName || isPodFinished(pod)) return 0;
   const seconds = requested ?? pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault;
   // A negative value becomes 1, not 0, so that the pod stays until the kubelet confirms the deletion.
   return seconds < 0 ? 1 : seconds;

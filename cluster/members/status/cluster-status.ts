@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
@@ -275,7 +276,7 @@ export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange |
 }
 
 export const reportOf = (node: Node | undefined): Pick<NodeStatus, 'ready' | 'runtime'> => ({
-  ready: node?.status?.conditions?.find(({ type }) => type === 'Ready')?.status ?? null,
+  ready: conditionOf(node, 'Ready')?.status ?? null,
   runtime: node?.status?.nodeInfo?.containerRuntimeVersion ?? null,
 });
 

@@ -2,7 +2,7 @@ import type { SubjectAccessReview } from '../../../api/types/authorization-v1.ts
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
-import { isNotFound, isRefusedWrite } from '../../../client/api-errors.ts';
+import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -81,10 +81,9 @@ export async function refusedLoops(client: Pick<KubeClient, 'request'>, nowMs: n
     client.request(method, leasesPath + path, lease, timeoutSignal(askTimeoutMs));
   const answers = vitalRequests.map(async ({ name }) => {
     try {
-      await request('GET', `/${name}`).then(
-        (lease) => isHeld(lease, nowMs) || request('PUT', `/${name}?dryRun=All`, lease),
-        (error: unknown) => isNotFound(error) && request('POST', '?dryRun=All', { metadata: { name } }),
-      );
+      const lease = await ifFound(request('GET', `/${name}`));
+      if (lease === undefined) await request('POST', '?dryRun=All', { metadata: { name } });
+      else if (!isHeld(lease, nowMs)) await request('PUT', `/${name}?dryRun=All`, lease);
       return [];
     } catch (error) {
       if (!isRefusedWrite(error)) return [];

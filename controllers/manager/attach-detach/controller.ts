@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type {
   CSIPersistentVolumeSource,
   Node,
@@ -25,7 +26,6 @@ import type { KubeClient, Lister } from '../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { changed, watch } from '../watch.ts';
 import { attachEvents, volumeOf } from './attach-events.ts';
 import type { WantedAttachment } from './attach-events.ts';

@@ -1,5 +1,6 @@
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs } from '../../../base/clock.ts';
@@ -12,7 +13,7 @@ import type { Lister, ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
-import { isPodFinished, untilAvailableMs } from '../pod-state.ts';
+import { untilAvailableMs } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { RevisionHistory, revisionLabel } from '../revision-history.ts';
 import { sameStatus } from '../same-status.ts';

@@ -1,9 +1,11 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
-import { isPodAvailable, isPodFinished, isPodReady } from '../pod-state.ts';
+import { isPodAvailable } from '../pod-state.ts';
 import { revisionLabel } from '../revision-history.ts';
 import { nodeOf, suitability } from './daemon-pod.ts';
 
@@ -136,7 +138,7 @@ function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number
   const available = outdated.filter(({ old }) => isUp(old[0])).slice(0, Math.max(0, maxSurge - surging.length));
   const replaced = perNode
     .filter(({ current }) => current.length > 0)
-    .flatMap(({ old, current }) => (current.some(isUp) ? old : old.filter((pod) => !isPodReady(pod))));
+    .flatMap(({ old, current }) => (current.some(isUp) ? old : old.filter((pod) => !isReady(pod))));
   const misscheduled = perNode
     .filter(({ mayRun, current }) => !mayRun && !current.some(isUp))
     .flatMap(({ old }) => old);
@@ -158,7 +160,7 @@ export function daemonSetStatus(view: DaemonView, collisionCount: number): Daemo
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: scheduled.length,
     numberMisscheduled: perNode.filter(({ mayRun, pods }) => !mayRun && pods.length > 0).length,
-    numberReady: count(isPodReady),
+    numberReady: count(isReady),
     updatedNumberScheduled: scheduled.filter(({ old, current }) => old.length === 0 && current.length > 0).length,
     numberAvailable,
     numberUnavailable: wanted.length - numberAvailable,

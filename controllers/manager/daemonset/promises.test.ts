@@ -1,15 +1,16 @@
 import t from 'tap';
+import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, Taint } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { isPodActive, isPodReady } from '../pod-state.ts';
 import { daemonPod, nodeOf, suitability } from './daemon-pod.ts';
 import { planDaemons } from './plan.ts';
 
 const nodeNames = ['a', 'b', 'c', 'd', 'e'];
 const effects = [undefined, undefined, undefined, 'NoSchedule', 'NoExecute'];
-const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
+const serves = (pod: Pod): boolean => isPodActive(pod) && isReady(pod);
 
 /** Simulates a DaemonSet with random spec changes, node taints and pod failures. */
 class Simulation {
@@ -67,7 +68,7 @@ class Simulation {
     const sentAway = new Set(plan.delete.filter((pod) => serves(pod) && isSentAway(pod)).map(nodeOf)).size;
     const kept = this.#pods.filter((pod) => isPodActive(pod) && !plan.delete.includes(pod));
     const updated = new Set(kept.filter((pod) => this.#isNew(pod)).map(nodeOf));
-    const useless = kept.find((pod) => !this.#isNew(pod) && !isPodReady(pod) && updated.has(nodeOf(pod)));
+    const useless = kept.find((pod) => !this.#isNew(pod) && !isReady(pod) && updated.has(nodeOf(pod)));
     if (useless) return `the unready ${useless.metadata?.name} stays beside its replacement`;
     if (plan.delete.length > 0) this.#delete(plan.delete);
     else plan.create.forEach((node) => this.#create(node));

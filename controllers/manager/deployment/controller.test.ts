@@ -1,10 +1,11 @@
 import t from 'tap';
 import type { Test } from 'tap';
+import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { deployments, pods, replicaSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
-import { isPodActive, isPodReady } from '../pod-state.ts';
 import { startCluster, template, web } from '../testing/cluster.ts';
 import { newReplicaSet, revisionOf } from './revisions.ts';
 
@@ -114,7 +115,7 @@ void t.test('scaling down a stuck rollout keeps the working pods', async (test) 
   patch(deployments, 'web', { spec: { template: template('web:broken') } });
   await eventually('a new pod exists that never gets ready', () => images().has('web:broken'));
   let fewest = 10;
-  const serving = (): number => list(pods).filter((pod) => isPodActive(pod) && isPodReady(pod)).length;
+  const serving = (): number => list(pods).filter((pod) => isPodActive(pod) && isReady(pod)).length;
   patch(deployments, 'web', { spec: { replicas: 3 } });
   await eventually('three old pods and a new one are left', () => {
     fewest = Math.min(fewest, serving());

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
@@ -13,7 +14,6 @@ import type { Requeue } from '../../../client/work-queue.ts';
 import { claimObjects } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { Owners } from '../owners.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { changed, watch } from '../watch.ts';

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimsOfPod } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
@@ -14,7 +15,6 @@ import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { disruptPod } from '../disruption.ts';
 import { keyReconciler } from '../key-reconciler.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { changed, watch } from '../watch.ts';
 import { evictionOf } from './plan.ts';
 import type { DeviceView, Eviction } from './plan.ts';

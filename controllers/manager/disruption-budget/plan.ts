@@ -1,10 +1,10 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { controllerOf } from '../../../client/types.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
-import { isPodReady } from '../pod-state.ts';
 import type { OwnerScale } from './owner-scales.ts';
 
 /** An entry of `disruptedPods` expires if its evicted pod is not deleted within this time. */
@@ -40,7 +40,7 @@ export function planBudget(view: BudgetView): BudgetPlan {
     (entry) => names.has(entry[0]) && leftMs(entry) >= 0,
   );
   const leaving = new Set(disrupted.map(([name]) => name));
-  const healthy = staying.filter((pod) => isPodReady(pod) && !leaving.has(pod.metadata?.name ?? '')).length;
+  const healthy = staying.filter((pod) => isReady(pod) && !leaving.has(pod.metadata?.name ?? '')).length;
   const allowed = expected > 0 ? Math.max(0, healthy - desired) : 0;
   const waits = disrupted.map(leftMs);
   return {

@@ -1,9 +1,10 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import { pods } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { isPodFinished, podCondition } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 
 const type = 'DisruptionTarget';
@@ -15,7 +16,7 @@ const announcedMs = 2 * 60_000;
  * never does. A condition that a kubelet set never becomes stale, because stopping a pod can take a long time.
  */
 export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
-  const condition = podCondition(pod, type);
+  const condition = conditionOf(pod, type);
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet') return undefined;
   if (pod.metadata?.deletionTimestamp || isPodFinished(pod)) return undefined;
   return correct(pod.metadata?.uid ?? '', Date.parse(condition.lastTransitionTime ?? '') || 0) + announcedMs;

@@ -1,5 +1,7 @@
 import { triggerAnnotation } from '../../../api/meta/annotations.ts';
+import { isReady } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type {
   EndpointAddress,
   EndpointPort,
@@ -9,7 +11,6 @@ import type {
   Service,
 } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
-import { isPodFinished, isPodReady } from '../pod-state.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
 
 /** The maximum number of addresses in an Endpoints object. A Service's EndpointSlices are not truncated. */
@@ -39,7 +40,7 @@ export function desiredEndpoints(service: Service, pods: readonly Pod[], current
   for (const pod of pods) {
     const ip = podIpOf(pod, family);
     if (!ip || isPodFinished(pod) || (pod.metadata?.deletionTimestamp && !publishAll)) continue;
-    const entry = { address: addressOf(service, pod, ip), ready: publishAll || isPodReady(pod) };
+    const entry = { address: addressOf(service, pod, ip), ready: publishAll || isReady(pod) };
     const hasPorts = (service.spec?.ports ?? []).length > 0;
     for (const ports of hasPorts ? resolvePorts(service, pod).map((port) => [port]) : [[]]) {
       const key = JSON.stringify(ports);

@@ -1,10 +1,11 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { endpointSlices, services } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
-import { isPodFinished, isPodReady } from '../pod-state.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
 import { isSpread, spreadOver, zoneLabel, type ZoneShares } from './topology.ts';
 
@@ -80,7 +81,7 @@ export const groupKey = (addressType: string, ports: readonly EndpointPort[]): s
 function endpointOf(service: Service, pod: Pod, ip: string, node: Node | undefined): Endpoint {
   const isTerminating = pod.metadata?.deletionTimestamp !== undefined;
   const publishAll = service.spec?.publishNotReadyAddresses === true;
-  const serving = isPodReady(pod);
+  const serving = isReady(pod);
   const { name, namespace, uid } = pod.metadata ?? {};
   const isNamed =
     pod.spec?.hostname && pod.spec.subdomain === service.metadata?.name && namespace === service.metadata?.namespace;

@@ -1,3 +1,4 @@
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import { ephemeralClaimName } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
@@ -22,9 +23,6 @@ function claimFor(pod: Pod, volume: Volume): PersistentVolumeClaim {
     spec,
   };
 }
-
-const hasEnded = ({ metadata, status }: Pod): boolean =>
-  metadata?.deletionTimestamp !== undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 const ephemeralVolumes = ({ spec }: Pod): Volume[] => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 
@@ -54,7 +52,7 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
   return reconciler(context, {
     name: 'ephemeral_volume',
     for: pods,
-    only: (pod) => ephemeralVolumes(pod).length > 0 && !hasEnded(pod),
+    only: (pod) => ephemeralVolumes(pod).length > 0 && isPodActive(pod),
     when: (_, before) => before === undefined,
     watches: [watch(persistentVolumeClaims, { on: ['deleted'], wakes: podOf })],
     async reconcile(pod) {

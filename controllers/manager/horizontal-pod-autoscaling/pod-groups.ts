@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { parseTime } from '../../../api/meta/time.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
@@ -35,11 +36,9 @@ export interface PodGroups {
 
 const msOf = (time: string): number => parseTime(time).seconds * 1000;
 
-export const readyCondition = ({ status }: Pod) => status?.conditions?.find(({ type }) => type === 'Ready');
-
 /** True if the pod's CPU usage does not yet reflect its normal load. */
 function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs: number): boolean {
-  const condition = readyCondition(pod);
+  const condition = conditionOf(pod, 'Ready');
   const startTime = pod.status?.startTime;
   if (condition === undefined || !startTime) return true;
   const correct = (time: string): number => (settings.correct ?? asStored)(pod.metadata?.uid ?? '', msOf(time));

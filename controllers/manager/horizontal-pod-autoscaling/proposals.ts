@@ -1,6 +1,7 @@
 /** Computes the desired number of replicas for one metric. Amounts are thousandths of the metric's unit. */
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { groupPods, readyCondition } from './pod-groups.ts';
+import { groupPods } from './pod-groups.ts';
 import type { ReadinessSettings, Samples } from './pod-groups.ts';
 import { requestOf } from './pod-requests.ts';
 
@@ -129,7 +130,7 @@ export function proposeForValue({ pods, wanted, tolerances }: PodsView, usage: b
   if (wanted === 0) return { usage, replicas: rounded(ratio) };
   if (isWithin(tolerances, ratio)) return { usage, replicas: wanted };
   if (pods.length === 0) throw new Error(`unable to calculate ready pods: ${noPods}`);
-  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && readyCondition(pod)?.status === 'True');
+  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && conditionOf(pod, 'Ready')?.status === 'True');
   return { usage, replicas: rounded(ratio * ready.length) };
 }
 

@@ -1,6 +1,6 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
-import { podCondition } from '../pod-state.ts';
 
 /** The delay starts at 10 s and doubles with each failure, up to 10 minutes, as in kube-controller-manager. */
 const baseMs = 10_000;
@@ -39,7 +39,7 @@ const parsed = (time: string | undefined): number | undefined => Date.parse(time
 /** Returns when the pod's last container exited; if unknown, when it became unready, was deleted, or was created. */
 export function finishedMs(pod: Pod): number {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata ?? {};
-  const ready = podCondition(pod, 'Ready');
+  const ready = conditionOf(pod, 'Ready');
   const deletedMs = parsed(deletionTimestamp);
   return (
     lastContainerEndMs(pod) ??

@@ -1,3 +1,4 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Job, JobStatus } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -24,7 +25,6 @@ import { countsOf, isComplete, planPods, untilDeadlineMs, verdictOf } from './pl
 import type { PodCounts, Verdict } from './plan.ts';
 import { isJobFinished, isSuspended, isTracked, observeJob, trackingFinalizer } from './view.ts';
 import type { JobView } from './view.ts';
-import { isPodReady } from '../pod-state.ts';
 
 /** Pod events within this time share one sync and one write of the status. */
 const batchMs = 100;
@@ -202,6 +202,6 @@ class JobRuns {
 
 const without = ({ active, ready, terminating }: PodCounts, deleted: readonly Pod[]): PodCounts => ({
   active: active - deleted.length,
-  ready: ready - deleted.filter(isPodReady).length,
+  ready: ready - deleted.filter(isReady).length,
   terminating: terminating + deleted.length,
 });

@@ -1,8 +1,8 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
-import { isPodReady } from '../pod-state.ts';
 import { podsToDelete } from '../replicaset/ranking.ts';
 import { backoffRemainingMs, finishedMs } from './backoff.ts';
 import { judgeFailure, metSuccessRule } from './policies.ts';
@@ -164,7 +164,7 @@ export interface PodCounts {
 
 export const countsOf = ({ active, terminating }: JobView): PodCounts => ({
   active: active.length,
-  ready: active.filter(isPodReady).length,
+  ready: active.filter(isReady).length,
   terminating: terminating.length,
 });
 

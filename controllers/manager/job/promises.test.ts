@@ -1,9 +1,9 @@
 import t from 'tap';
+import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Job, JobSpec, JobStatus } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { isPodActive, isPodFinished } from '../pod-state.ts';
 import { accountFor, countReleased, finishedStatus } from './accounting.ts';
 import { noBackoff } from './backoff.ts';
 import type { Backoff } from './backoff.ts';

@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import type { Node, NodeCondition, Taint } from '../../../api/types/core-v1.ts';
 
@@ -20,9 +21,6 @@ export interface Health {
   /** when we last saw `sign` change, on our monotonic clock */
   readonly heardAtMs: number;
 }
-
-export const conditionOf = (node: Node, type: string): NodeCondition | undefined =>
-  node.status?.conditions?.find((condition) => condition.type === type);
 
 export const readyStatus = (node: Node): string => conditionOf(node, 'Ready')?.status ?? 'Unknown';
 

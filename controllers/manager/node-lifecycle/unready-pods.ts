@@ -1,13 +1,12 @@
+import { conditionOf, isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import type { Reconciler } from '../key-reconciler.ts';
-import { isPodReady } from '../pod-state.ts';
 import { podsByNode } from '../pods-by-node.ts';
 import { reconciler } from '../reconciler.ts';
-import { conditionOf } from './plan.ts';
 
 /**
  * When a node stops sending heartbeats, sets its pods' Ready condition to False, so that Services send them no traffic.
@@ -38,7 +37,7 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
       const now = rfc3339(clock.nowMs());
       await Promise.all(
         podsOn(name)
-          .filter(isPodReady)
+          .filter(isReady)
           .map((pod) => mark(pod, now)),
       );
     },

@@ -1,6 +1,6 @@
 import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { isPodFinished } from '../pod-state.ts';
 
 export interface PodGcInput {
   readonly pods: readonly Pod[];

@@ -1,6 +1,6 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { podGroups, pods } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { protectionController } from '../protection.ts';
 import { changed, watch } from '../watch.ts';
 

@@ -1,7 +1,7 @@
 import t from 'tap';
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import { pods, replicaSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { isPodActive } from '../pod-state.ts';
 import { startCluster, template, web } from '../testing/cluster.ts';
 
 void t.test('a ReplicaSet without an owner ignores how many of its pods share a node', async (test) => {

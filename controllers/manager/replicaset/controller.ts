@@ -1,3 +1,4 @@
+import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { ReplicaSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
@@ -11,7 +12,7 @@ import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { podFromTemplate } from '../pod-from-template.ts';
-import { isPodActive, isPodFinished, untilAvailableMs } from '../pod-state.ts';
+import { untilAvailableMs } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { planReplicas, replicaSetStatus } from './plan.ts';

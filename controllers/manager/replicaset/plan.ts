@@ -1,8 +1,9 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { matcherOfSet } from '../../../api/meta/labels.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
-import { isPodAvailable, isPodReady } from '../pod-state.ts';
+import { isPodAvailable } from '../pod-state.ts';
 import { podsToDelete } from './ranking.ts';
 import type { ReplicaOwner } from './replica-kinds.ts';
 
@@ -48,7 +49,7 @@ export function replicaSetStatus(
   return {
     replicas: active.length,
     fullyLabeledReplicas: active.filter((pod) => templateLabels.matches(pod.metadata?.labels)).length,
-    readyReplicas: active.filter(isPodReady).length,
+    readyReplicas: active.filter(isReady).length,
     availableReplicas: active.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs, correct)).length,
     observedGeneration: set.metadata?.generation,
     conditions: conditionsOf(set.status?.conditions ?? [], failure, now),

@@ -1,8 +1,8 @@
 import t from 'tap';
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { isPodReady } from '../pod-state.ts';
 import { planReplicas } from './plan.ts';
 
 function podOf(random: Random, i: number): Pod {
@@ -34,7 +34,7 @@ void t.test('a ReplicaSet reaches its size in one step, and deletes ready pods l
     const doomed = new Set(plan.action === 'delete' ? plan.pods : []);
     const left = pods.filter((pod) => !doomed.has(pod));
     const size = left.length + (plan.action === 'create' ? plan.count : 0);
-    const ready = [pods, left].map((each) => each.filter(isPodReady).length);
+    const ready = [pods, left].map((each) => each.filter(isReady).length);
     const isKept = ready[1] === Math.min(ready[0] ?? 0, replicas);
     if (size !== replicas || !isKept) t.fail(`${pods.length} pods to ${replicas}: ${size}, ready ${ready.join(' → ')}`);
   }

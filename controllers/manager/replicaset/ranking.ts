@@ -1,6 +1,7 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { isPodReady, readySinceMs } from '../pod-state.ts';
+import { readySinceMs } from '../pod-state.ts';
 
 const phaseRank = lookupTable<number>({ Pending: 0, Unknown: 1, Running: 2 });
 const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
@@ -51,16 +52,14 @@ const comparisons: readonly Comparison[] = [
   // pending, then unknown, then running
   (a, b) => (phaseRank[a.pod.status?.phase ?? ''] ?? 0) - (phaseRank[b.pod.status?.phase ?? ''] ?? 0),
   // not ready
-  (a, b) => Number(isPodReady(a.pod)) - Number(isPodReady(b.pod)),
+  (a, b) => Number(isReady(a.pod)) - Number(isReady(b.pod)),
   // lower deletion cost
   (a, b) => deletionCost(a.pod) - deletionCost(b.pod),
   // more related pods on the same node
   (a, b) => b.neighbours - a.neighbours,
   // ready for less time
   (a, b, nowMs) =>
-    isPodReady(a.pod) && isPodReady(b.pod)
-      ? youngerFirst(readySinceMs(a.pod), readySinceMs(b.pod), a.pod, b.pod, nowMs)
-      : 0,
+    isReady(a.pod) && isReady(b.pod) ? youngerFirst(readySinceMs(a.pod), readySinceMs(b.pod), a.pod, b.pod, nowMs) : 0,
   // more restarts
   (a, b) => restartsOf(b.pod) - restartsOf(a.pod),
   (a, b) => sidecarRestartsOf(b.pod) - sidecarRestartsOf(a.pod),

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimFinalizer } from '../../../api/pods/pod-resource-claims.ts';
 import { clone } from '../../../api/meta/clone.ts';
 import type { Pod, PodResourceClaim } from '../../../api/types/core-v1.ts';
@@ -7,7 +8,6 @@ import type {
   ResourceClaimTemplate,
 } from '../../../api/types/resource-v1.ts';
 import { controllerOf } from '../../../client/types.ts';
-import { isPodFinished } from '../pod-state.ts';
 
 /** a claim's annotation that names the entry in the pod's `spec.resourceClaims` for which it was created */
 export const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';

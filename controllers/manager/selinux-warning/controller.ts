@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../api/types/storage-v1.ts';
@@ -7,7 +8,6 @@ import { keyOf } from '../../../client/types.ts';
 import type { Lister } from '../../../client/types.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { changed, watch } from '../watch.ts';
 import { conflictsOf, labelledVolume, labelsOf, useOf } from './plan.ts';

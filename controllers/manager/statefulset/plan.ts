@@ -1,8 +1,10 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { StatefulSet, StatefulSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
-import { isPodAvailable, isPodFinished, isPodReady } from '../pod-state.ts';
+import { isPodAvailable } from '../pod-state.ts';
 import { revisionLabel } from '../revision-history.ts';
 
 export interface SetView {
@@ -100,7 +102,7 @@ export function statefulSetStatus(view: SetView, collisionCount: number): Statef
   const { set, pods, current, update, nowMs, correct } = view;
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const staying = pods.filter((pod) => !isLeaving(pod));
-  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isPodReady(pod));
+  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
   const counts = {
     replicas: pods.length,
     readyReplicas: ready.length,

@@ -1,12 +1,13 @@
 import t from 'tap';
+import { isReady } from '../../../api/meta/conditions.ts';
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import { isPodActive, isPodReady } from '../pod-state.ts';
 import { isWanted, ordinalOf, planPods, revisionOf } from './plan.ts';
 
-const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
+const serves = (pod: Pod): boolean => isPodActive(pod) && isReady(pod);
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? '';
 
 /** A StatefulSet that is scaled and updated while its pods start, fail and disappear. */

@@ -1,3 +1,5 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, PersistentVolumeClaimCondition, Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
@@ -5,7 +7,6 @@ import { ifFound } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
 import { controllerOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { isPodFinished } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { changed, watch } from '../watch.ts';
 
@@ -35,7 +36,7 @@ export function unusedCondition(
 ): PersistentVolumeClaimCondition | undefined {
   const isUsed = users.some((pod) => !isOver(pod) && mayUse(pod, claim));
   const status = isUsed ? 'False' : 'True';
-  if (claim.status?.conditions?.find((condition) => condition.type === type)?.status === status) return undefined;
+  if (conditionOf(claim, type)?.status === status) return undefined;
   const [reason, message] = isUsed
     ? ['PodUsingPVC', 'A pod is currently referencing this PVC']
     : ['NoPodsUsingPVC', 'No pods are currently referencing this PVC'];

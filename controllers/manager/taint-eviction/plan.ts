@@ -1,7 +1,7 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { tolerates } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod, Taint } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
-import { podCondition } from '../pod-state.ts';
 
 export const noExecuteTaints = (node: Node | undefined): Taint[] =>
   (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
@@ -18,7 +18,7 @@ export function evictionTimeMs(
   seenMs: number,
   correct = asStored,
 ): number | undefined {
-  const arrival = podCondition(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata?.creationTimestamp;
+  const arrival = conditionOf(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata?.creationTimestamp;
   const uid = pod.metadata?.uid ?? '';
   const arrivedMs = correct(uid, Date.parse(arrival ?? '') || 0);
   let earliest: number | undefined;

@@ -1,5 +1,6 @@
 import { everything, matcherOf, matcherOfSelector, matcherOfSet } from '../../../api/meta/labels.ts';
 import type { LabelMatcher, Labels } from '../../../api/meta/labels.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Amounts } from '../../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
@@ -17,8 +18,6 @@ import { podInfoOf } from './pod-info.ts';
 import type { PodQuery } from '../pod-query.ts';
 import type { StorageListers } from '../pod-volumes.ts';
 import type { TopologyCounts } from './topology-counts.ts';
-
-const isFinished = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 const needsLess = (before: Amounts, after: Amounts): boolean =>
   Object.entries(before).some(([name, amount]) => amount > (after[name] ?? 0));
@@ -113,7 +112,7 @@ export class ClusterCache implements ClusterView {
     const wasAssumed = this.#assumed.has(uid);
     const before = this.removePod(uid);
     const removed = before === undefined ? [] : [{ change: 'pod-removed', pod: before } as const];
-    if (isFinished(pod)) return removed;
+    if (isPodFinished(pod)) return removed;
     const after = this.#place(pod, pod.spec?.nodeName ?? '');
     const added = { change: 'pod-added', pod: after } as const;
     if (before === undefined || wasAssumed) return [added];

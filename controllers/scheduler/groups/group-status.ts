@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
@@ -15,7 +16,7 @@ export type GroupState = Pick<Condition, 'reason' | 'message'> & { readonly isSc
 
 /** Returns the changed condition; undefined if there is nothing to write. Once the condition is True, it stays True. */
 export function nextCondition(group: PodGroup, state: GroupState, now: string): Condition | undefined {
-  const before = group.status?.conditions?.find((condition) => condition.type === type);
+  const before = conditionOf(group, type);
   const status = state.isScheduled ? 'True' : 'False';
   if (before?.status === 'True' && !state.isScheduled) return undefined;
   const { reason, message } = state;

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { conditionOf } from '../object.ts';
@@ -12,7 +13,6 @@ const groupRefusal = /^(pod group is unschedulable|minCount \(\d+\) cannot be sa
 
 const groupNameOf = ({ spec }: Pod): string | undefined => spec?.schedulingGroup?.podGroupName;
 const isGated = ({ spec }: Pod): boolean => (spec?.schedulingGates ?? []).length > 0;
-const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /** Returns the scheduler's reason for refusing a pod, without its notes on preemption. */
 export function refusalOf(pod: Pod): string | undefined {
@@ -36,7 +36,7 @@ export function gangCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   if (group === undefined) return missingCause('cannot start', { kind: 'PodGroup', namespace, name, field }, cluster);
   if (fitsNowhere(pod)) return undefined;
   const members = listOf<Pod>(cluster, 'pods', namespace).filter(
-    (each) => groupNameOf(each) === name && !hasEnded(each),
+    (each) => groupNameOf(each) === name && !isPodFinished(each),
   );
   const minCount = group.spec.schedulingPolicy.gang?.minCount ?? 1;
   if (members.length < minCount) {

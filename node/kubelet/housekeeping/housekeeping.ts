@@ -1,3 +1,4 @@
+import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
@@ -45,9 +46,6 @@ export interface HousekeepingOptions
 const imagesPeriodMs = 5 * 60_000;
 const evictionPeriodMs = 10_000;
 
-const isOver = ({ metadata, status }: Pod): boolean =>
-  status?.phase === 'Succeeded' || status?.phase === 'Failed' || metadata?.deletionTimestamp !== undefined;
-
 /**
  * The periodic tasks of a node with real containers: rotating logs, removing unused images, evicting pods, and
  * recording the pods' resource usage.
@@ -64,13 +62,13 @@ export class Housekeeping {
   constructor(options: HousekeepingOptions) {
     this.#options = options;
     this.#images = new ImageGarbage(options);
-    const active = (): Pod[] => options.pods().filter((pod) => !isOver(pod));
+    const active = (): Pod[] => options.pods().filter(isPodActive);
     this.#shutdown = new NodeShutdown({ ...options, pods: active });
     this.#eviction = new EvictionManager({
       ...options,
       pods: active,
       freeDisk: async () => {
-        const ended = options.pods().filter((pod) => isOver(pod) && options.hasEnded(pod));
+        const ended = options.pods().filter((pod) => !isPodActive(pod) && options.hasEnded(pod));
         await removeEndedContainers(options.cri, ended);
         await this.#images.removeAllUnused();
       },

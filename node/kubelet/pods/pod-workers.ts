@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { recordBackoffEvents } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
@@ -24,7 +25,7 @@ import type { PodFiles } from '../pod-files.ts';
 import { podIpsOf } from '../status/pod-ips.ts';
 import { newRecord, noteEdits } from '../plan/pod-record.ts';
 import type { Failure, PodRecord } from '../plan/pod-record.ts';
-import { isFinal, podStatus } from '../status/pod-status.ts';
+import { podStatus } from '../status/pod-status.ts';
 import type { StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAfterEarlierResizes } from '../plan/resize-order.ts';
 import type { Holder } from '../plan/resize-order.ts';
@@ -134,7 +135,7 @@ export class PodWorkers {
    */
   disrupt(uid: string, failure: Required<Failure>): boolean {
     const record = this.#records.get(uid);
-    if (record === undefined || record.failure || record.finished || isFinal(record.pod?.status)) return false;
+    if (record === undefined || record.failure || record.finished || isPodFinished(record.pod ?? {})) return false;
     record.failure = failure;
     this.#queue.add(uid);
     return true;
@@ -148,7 +149,7 @@ export class PodWorkers {
   simulated(): Pod[] {
     return [...this.#records.values()]
       .filter(({ simulatedBecause, finished, deleted }) => simulatedBecause !== undefined && !finished && !deleted)
-      .flatMap(({ pod }) => (pod && !isFinal(pod.status) ? [pod] : []));
+      .flatMap(({ pod }) => (pod && !isPodFinished(pod) ? [pod] : []));
   }
 
   /** Restarts a simulated pod with real containers. */
@@ -188,7 +189,7 @@ export class PodWorkers {
     if (elapsedMs(clock) >= deadlineMs) this.#failForDeadline(record, pod);
     await this.#checkResize(record, pod, observed);
     const isEnding =
-      pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
+      pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isPodFinished(pod);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
     record.status = status;
     // Keep managing containers even if the status cannot be reported. The error is thrown at the end, so that the queue
@@ -197,7 +198,7 @@ export class PodWorkers {
       () => undefined,
       (error: unknown) => error,
     );
-    if (isEnding || isFinal(status)) {
+    if (isEnding || isPodFinished({ status })) {
       const graceMs = Math.min(graceMsOf(pod), record.failure?.graceMs ?? Infinity);
       await this.#end(record, observed, graceMs, unreported);
       if (unreported !== undefined) throw unreported;
@@ -236,14 +237,14 @@ export class PodWorkers {
   #others(record: PodRecord): Holder[] {
     return [...this.#records.values()]
       .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
-      .filter((other): other is PodRecord & Holder => other.pod !== undefined && !isFinal(other.pod.status));
+      .filter((other): other is PodRecord & Holder => other.pod !== undefined && !isPodFinished(other.pod));
   }
 
   async #checkResize(record: PodRecord, pod: Pod, observed: ObservedPod): Promise<void> {
     const { resizePending, cri, clock } = this.#options;
     const others = (): Pod[] =>
       othersAfterEarlierResizes({ ...record, pod }, this.#others(record), (...pods) => !resizePending(...pods));
-    const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
+    const grows = !isPodFinished(pod) && asksForResize({ pod, record }, observed);
     record.resizePending = grows
       ? (resizePending(pod, others()) ?? (await memoryInUse({ pod, record }, observed, cri)))
       : undefined;
@@ -252,7 +253,7 @@ export class PodWorkers {
 
   /** Admits or rejects a new pod. Pods that ran under an earlier kubelet are not checked again. */
   #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
-    const ranBefore = observed.sandboxes.length > 0 || isFinal(pod.status) || pod.metadata?.deletionTimestamp;
+    const ranBefore = observed.sandboxes.length > 0 || isPodFinished(pod) || pod.metadata?.deletionTimestamp;
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
     if (!ranBefore) record.failure = this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
@@ -261,7 +262,7 @@ export class PodWorkers {
   }
 
   #failForDeadline(record: PodRecord, pod: Pod): void {
-    if (record.failure || isFinal(pod.status)) return;
+    if (record.failure || isPodFinished(pod)) return;
     const message = 'Pod was active on the node longer than the specified deadline';
     record.failure = { reason: 'DeadlineExceeded', message };
     this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);

@@ -1,3 +1,4 @@
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
@@ -155,7 +156,7 @@ export class StaticPods {
   #endedBefore({ metadata, status }: Pod): boolean {
     const uid = metadata?.uid ?? '';
     if (this.#ownMirrors.has(uid)) return false;
-    if (status?.phase === 'Failed' || status?.phase === 'Succeeded') return true;
+    if (isPodFinished({ status })) return true;
     this.#ownMirrors.add(uid);
     return false;
   }

@@ -1,4 +1,6 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { quantityTexts } from '../../../api/meta/quantity-list.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import { isSidecar, mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
@@ -84,7 +86,7 @@ function podReady(pod: Pod, containers: Verdict): Verdict {
   if (containers.status !== 'True') return containers;
   const missing: string[] = [];
   for (const { conditionType } of pod.spec?.readinessGates ?? []) {
-    const condition = pod.status?.conditions?.find(({ type }) => type === conditionType);
+    const condition = conditionOf(pod, conditionType);
     if (condition === undefined)
       missing.push(`corresponding condition of pod readiness gate "${conditionType}" does not exist.`);
     else if (condition.status !== 'True') {
@@ -195,8 +197,6 @@ function withoutWaiting(pod: Pod, statuses: ContainerStatuses): Pick<ContainerSt
   };
 }
 
-export const isFinal = ({ phase }: PodStatus = {}): boolean => phase === 'Succeeded' || phase === 'Failed';
-
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, observed, hostIps, nowMs, ending } = input;
@@ -206,9 +206,9 @@ export function podStatus(input: StatusInput): PodStatus {
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
   const runs = observed.containers.some(isRunning);
   const failure = runs ? undefined : record.failure;
-  const derived = failure ? 'Failed' : isFinal(pod.status) ? before : phaseOf(pod, statuses, ending);
+  const derived = failure ? 'Failed' : isPodFinished(pod) ? before : phaseOf(pod, statuses, ending);
   // controllers replace a finished pod at once, so report a final phase only after all its containers have exited
-  const phase = runs && isFinal({ phase: derived }) ? before : derived;
+  const phase = runs && isPodFinished({ status: { phase: derived } }) ? before : derived;
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
   const resources =

@@ -5,10 +5,11 @@
  */
 import { isIPv4, isIPv6 } from 'node:net';
 import { ipFamily } from '../../../api/meta/ip.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import type { Family } from '../endpoint-places.ts';
 import { zoneFor } from '../flow-slots.ts';
-import { addressOf, hasEnded, type PolicyView } from './policy-allowances.ts';
+import { addressOf, type PolicyView } from './policy-allowances.ts';
 
 export interface HostPortRoute {
   /** such as `tcp` */
@@ -35,7 +36,7 @@ export function hostPortRoutes(
   if (policies.length === 0) return [];
   const anyAddress = family === 'IPv4' ? '0.0.0.0' : '::';
   return pods.flatMap((pod) => {
-    const podIp = pod.spec?.nodeName === nodeName && !hasEnded(pod) ? addressOf(pod, family) : undefined;
+    const podIp = pod.spec?.nodeName === nodeName && !isPodFinished(pod) ? addressOf(pod, family) : undefined;
     if (podIp === undefined) return [];
     const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
     return ports.flatMap(({ protocol = 'TCP', hostIP = '', hostPort, containerPort }) => {

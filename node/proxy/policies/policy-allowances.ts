@@ -4,6 +4,7 @@
  */
 import { ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
@@ -80,8 +81,6 @@ interface Rule {
   readonly peers: readonly NetworkPolicyPeer[];
   readonly ports: readonly NetworkPolicyPort[];
 }
-
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 export const addressOf = ({ spec, status }: Pod, family: Family): string | undefined => {
   if (spec?.hostNetwork === true) return undefined;
@@ -214,7 +213,7 @@ export function allowancesOf(
   policies: readonly NetworkPolicy[],
   view: PolicyView,
 ): { readonly policies: readonly AllowancesOfPolicy[]; readonly pods: readonly SelectedPod[] } {
-  const pods = view.pods.filter((pod) => !hasEnded(pod) && addressOf(pod, view.family) !== undefined);
+  const pods = view.pods.filter((pod) => !isPodFinished(pod) && addressOf(pod, view.family) !== undefined);
   const local = pods.filter(({ spec }) => spec?.nodeName === view.nodeName);
   const namespaces = new Map(view.namespaces.map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}] as const));
   const selected = new Map<Pod, AllowancesOfPolicy[]>();
