@@ -3,7 +3,7 @@ import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { waitForCompactionCleanup } from './peer-hash.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
-import { judge, type Verdict } from './verdict.ts';
+import { compare, type Verdict } from './verdict.ts';
 import type { CorruptionCheckTimes } from '../options/member-options.ts';
 
 /** a compaction during the comparison makes the hashes incomparable, so we retry */
@@ -22,15 +22,9 @@ export class CorruptionCheck {
   readonly #context: MemberContext;
   #checking = false;
   #checkedCompaction = -1;
-  /** how many checks since this member's start have compared all members */
-  #wholePasses = 0;
 
   constructor(context: MemberContext) {
     this.#context = context;
-  }
-
-  get wholePasses(): number {
-    return this.#wholePasses;
   }
 
   start({ everyMs, afterCompactionEveryMs }: CorruptionCheckTimes): () => void {
@@ -68,10 +62,12 @@ export class CorruptionCheck {
     const { machine, log, clock } = this.#context;
     for (let attempt = 1; ; attempt++) {
       await waitForCompactionCleanup(machine, clock);
-      const own = { id: this.#context.node.id, ...machine.state.mvcc.hash() };
-      const answers = await this.#ask(own);
+      const { own, verdict } = await compare(
+        this.#context.node.id,
+        () => machine.state,
+        (hash) => this.#ask(hash),
+      );
       const members = machine.state.members.size;
-      const verdict = judge(own, answers, members);
       if (verdict.kind !== 'same') {
         await this.#raise(verdict, own);
         return verdict;
@@ -80,10 +76,7 @@ export class CorruptionCheck {
       if (whole || attempt === attemptsMax) {
         const { revision, compactRevision } = own;
         log.debug({ revision, compactRevision, checked: verdict.checked, members }, 'the members have the same data');
-        if (whole) {
-          this.#checkedCompaction = compactRevision;
-          this.#wholePasses++;
-        }
+        if (whole) this.#checkedCompaction = compactRevision;
         return verdict;
       }
     }

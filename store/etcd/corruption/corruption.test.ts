@@ -1,4 +1,5 @@
 import { Level } from 'level';
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
@@ -101,6 +102,29 @@ void t.test('members detect a damaged peer, raise an alarm, and refuse writes un
   await client.call('Maintenance/Alarm', { action: 2, memberID: BigInt(`0x${id}`), alarm: 2 });
   await put('k/1', 'x');
   t.pass('writes are accepted again once the damaged member is removed and the alarm is disarmed');
+});
+
+/** Rolls m0 and m1 back while m2 is stopped, and writes to them. They then have fewer revisions than m2, and others. */
+async function rollBackMajority(t: Teardown, corruptionCheck: EtcdMemberOptions['corruptionCheck']) {
+  const { cluster, put } = await startCluster(t, corruptionCheck);
+  const { id } = cluster.members[2]!;
+  const folderOf = (i: number): string => cluster.optionsOf(i).dataDir;
+  const restartAll = async (meanwhile: (i: number) => Promise<void>, count: number): Promise<void> => {
+    await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));
+    for (const i of [0, 1]) await meanwhile(i);
+    await Promise.all([0, 1, 2].slice(0, count).map((i) => cluster.startMember(i)));
+    await eventually('a write succeeds', () => put('started', String(count)).catch(() => undefined), 60_000);
+  };
+  await restartAll((i) => cp(folderOf(i), `${folderOf(i)}.old`, { recursive: true }), 3);
+  for (let i = 0; i < 10; i++) await put('rolled back', String(i));
+  await cluster.settled();
+  await restartAll((i) => cluster.wipe(i).then(() => cp(`${folderOf(i)}.old`, folderOf(i), { recursive: true })), 2);
+  return { cluster, id };
+}
+
+void t.test('a member does not start beside a majority with a shorter, different history', async (t) => {
+  const { cluster, id } = await rollBackMajority(t, { ...quiet, initial: true });
+  await t.rejects(cluster.startMember(2), { message: new RegExp(`member ${id} \\(m2\\) found data inconsistency`) });
 });
 
 void t.test('if no majority agrees on a hash, the alarm names no member', async (t) => {

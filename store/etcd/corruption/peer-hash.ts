@@ -39,8 +39,8 @@ export async function waitForCompactionCleanup(machine: MemberContext['machine']
 }
 
 /**
- * Returns this member's hash at the revision that a peer requests. Throws if this member does not reach the revision in
- * time, or has already compacted past that revision.
+ * Returns this member's hash at the revision that a peer requests, or at its own if it does not reach that one in time.
+ * Throws if it has already compacted past the requested revision.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
   const { machine, clock, node, clusterId } = context;
@@ -53,6 +53,7 @@ export async function answerHash(context: MemberContext, request: HashRequest): 
   while (behind() && !machine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
   // refuse, because `hash` would first finish the compaction's clean-up synchronously and block all other work
   if (machine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
-  const { hash, revision, compactRevision } = machine.state.mvcc.hash(request.revision);
+  const { mvcc } = machine.state;
+  const { hash, revision, compactRevision } = mvcc.hash(Math.min(request.revision, mvcc.revision));
   return { id: node.id, hash, revision, compactRevision, scheme: hashScheme };
 }

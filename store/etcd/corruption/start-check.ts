@@ -1,9 +1,9 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
-import type { HashRequest, CallPeer } from '../driver/ask-peer.ts';
+import type { CallPeer, HashRequest, MemberHash } from '../driver/ask-peer.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
-import { judge } from './verdict.ts';
+import { compare } from './verdict.ts';
 
 export interface StartCheckParts {
   readonly options: Pick<EtcdMemberOptions, 'dataDir' | 'name' | 'log'>;
@@ -43,14 +43,16 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
   const { options, memberId, clusterId, state, callPeer } = parts;
   const others = [...state.members].filter(([id]) => id !== memberId);
   if (callPeer === undefined || others.length === 0 || state.mvcc.revision === 1) return;
-  const own = { id: memberId, ...state.mvcc.hash() };
+  let skipped: string[] = [];
+  const askAll = async ({ revision, compactRevision }: MemberHash): Promise<MemberHash[]> => {
+    const request: HashRequest = { clusterId, revision, compactRevision, waitMs: 0 };
+    const answers = await Promise.all(others.map(([, { peerUrls }]) => ask(callPeer, peerUrls, request)));
+    skipped = answers.filter((answer) => typeof answer === 'string');
+    return answers.filter((answer) => typeof answer !== 'string');
+  };
+  const { own, verdict } = await compare(memberId, () => state, askAll);
   const { revision, compactRevision } = own;
-  const request: HashRequest = { clusterId, revision, compactRevision, waitMs: 0 };
-  const answers = await Promise.all(others.map(([, { peerUrls }]) => ask(callPeer, peerUrls, request)));
-  const comparable = answers.filter((answer) => typeof answer !== 'string');
-  const verdict = judge(own, comparable, state.members.size);
   if (verdict.kind === 'same') {
-    const skipped = answers.filter((answer) => typeof answer === 'string');
     options.log.info(
       { revision, compactRevision, checked: verdict.checked, skipped },
       'the data matches that of the other members',

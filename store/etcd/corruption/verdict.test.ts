@@ -1,5 +1,8 @@
 import t from 'tap';
-import { judge } from './verdict.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { MvccStore } from '../../mvcc/mvcc-store.ts';
+import { noSink } from '../state-machine/apply-entry.ts';
+import { compare, judge } from './verdict.ts';
 import type { Verdict } from './verdict.ts';
 
 const at = (id: string, hash: number, revision = 5, compactRevision = 2) => ({ id, hash, revision, compactRevision });
@@ -27,4 +30,28 @@ void t.test('judge finds members whose hash differs from the majority at the sam
   for (const [name, [own, ...answers], count, expected] of cases)
     t.strictSame(judge(own!, answers, count), expected, name);
   t.end();
+});
+
+void t.test('compare finds a member with another history, and only that one, however far each member is', async (t) => {
+  const faults: string[] = [];
+  for (let seed = 1; seed <= 300; seed++) {
+    const random = seededRandom(seed);
+    const odd = random.below(4); // 3 means that no member differs
+    const common = random.below(5);
+    const stores = [0, 1, 2].map((member) => {
+      const mvcc = new MvccStore(noSink);
+      for (let i = 0, writes = common + 1 + random.below(6); i < writes; i++)
+        mvcc.put({ key: Uint8Array.of(1 + (i % 3)), value: Uint8Array.of(i, Number(member === odd && i >= common)) });
+      return mvcc;
+    });
+    const members = new Map(stores.map((mvcc, i) => [String(i), mvcc]));
+    const ask = async ({ revision }: { revision: number }) =>
+      [...members].slice(1).map(([id, mvcc]) => ({ id, ...mvcc.hash(Math.min(revision, mvcc.revision)) }));
+    const { verdict } = await compare('0', () => ({ mvcc: stores[0]!, members }), ask);
+    // a third member that is further behind cannot say who is right
+    const named = verdict.kind === 'odd' ? verdict.members.join() : verdict.kind;
+    if (!(odd === 3 ? ['same'] : odd === 0 ? ['0'] : [String(odd), 'split']).includes(named))
+      faults.push(`seed ${seed}: ${named}`);
+  }
+  t.strictSame(faults, []);
 });

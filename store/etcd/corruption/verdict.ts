@@ -1,4 +1,5 @@
 import { addToGroup } from '../../../base/grouped.ts';
+import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 
 export type Verdict =
@@ -28,4 +29,28 @@ export function judge(own: MemberHash, answers: readonly MemberHash[], memberCou
   const majority = all.find((group) => group.length >= quorum);
   if (majority === undefined) return { kind: 'split', groups: all };
   return { kind: 'odd', members: all.filter((group) => group !== majority).flat() };
+}
+
+/**
+ * Compares a member's data with that of its peers, and returns the verdict and the hash that it rests on.
+ * A peer that is behind answers at its own revision. If the data differs there, all members are compared at that
+ * revision: a peer with another history may never catch up.
+ */
+export async function compare(
+  id: string,
+  state: () => { readonly mvcc: MvccStore; readonly members: ReadonlyMap<string, unknown> },
+  ask: (own: MemberHash) => Promise<MemberHash[]>,
+): Promise<{ own: MemberHash; verdict: Verdict }> {
+  let own = { id, ...state().mvcc.hash() };
+  let answers = await ask(own);
+  const { mvcc } = state();
+  // revision 1 is the empty store of a member that still waits for its first snapshot
+  const differing = answers
+    .filter(({ revision }) => revision > 1 && revision < own.revision)
+    .filter((each) => each.compactRevision === mvcc.compactRevision && each.hash !== mvcc.hash(each.revision).hash);
+  if (differing.length > 0) {
+    own = { id, ...mvcc.hash(Math.min(...differing.map(({ revision }) => revision))) };
+    answers = await ask(own);
+  }
+  return { own, verdict: judge(own, answers, state().members.size) };
 }
