@@ -13,7 +13,7 @@ import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
  * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the `store` folder: a member can rebuild that
  * folder from its log, and a restored member has the folder before it has a log.
  */
-export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
+export const hasLog = ({ dir }: Pick<ReplicaPlace, 'dir'>): boolean => existsSync(join(dir, 'raft'));
 
 /** Neither this nor `hasLog` is true if the replica's folder is inaccessible. */
 export const hasNoLog = ({ dir }: ReplicaPlace): boolean => isMissing(join(dir, 'raft'));

@@ -1,3 +1,5 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import t from 'tap';
 import { enableAuth } from '../../store/etcd/testing/test-auth.ts';
 import { TestClient } from '../../store/etcd/testing/test-client.ts';
@@ -19,4 +21,17 @@ void t.test('checkStore names authentication as the cause if an external etcd re
     checkStore(config, undefined, () => {}),
     /refuses access:\n.*user name is empty\n.*--client-cert-auth/,
   );
+});
+
+void t.test('without cluster.json, checkStore accepts only the number of replicas whose data is there', async (t) => {
+  const folder = t.testdir();
+  for (const left of [0, 1, 3, 5]) {
+    const dataDir = join(folder, `left-${left}`);
+    for (let i = 1; i <= left; i++) mkdirSync(join(dataDir, `replica-${i}`, 'raft'), { recursive: true });
+    for (const replicas of [1, 3, 5]) {
+      const checked = checkStore({ ...parseClusterConfig('', 'c'), dataDir, replicas }, undefined, () => {});
+      if (left === 0 || left === replicas) await t.resolves(checked);
+      else await t.rejects(checked, new RegExp(`cluster.json is missing.*--replicas ${left}\\.`));
+    }
+  }
 });

@@ -1,4 +1,8 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
+import { isMissing } from '../../base/files/is-missing.ts';
+import { counted } from '../../base/text/counted.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -7,8 +11,8 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
-import type { Layout } from '../state/layout/layout.ts';
-import { everStarted } from '../members/lost-replicas.ts';
+import { type Layout, layoutOf } from '../state/layout/layout.ts';
+import { everStarted, hasLog } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { runningComponents } from '../processes/processes.ts';
 
@@ -72,6 +76,22 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
 }
 
 /**
+ * Throws if a folder without cluster.json has the data of other replicas than the wanted ones. New, empty replicas
+ * could outvote those.
+ */
+function checkLeftReplicas(config: ClusterConfig): void {
+  const { dataDir, replicas } = config;
+  const names = isMissing(dataDir) ? [] : readdirSync(dataDir).filter((name) => /^replica-\d+$/.test(name));
+  const left = names.filter((name) => hasLog({ dir: join(dataDir, name) })).sort();
+  const wanted = layoutOf(config).replicas.map(({ name }) => name);
+  if (left.length === 0 || left.join() === wanted.sort().join()) return;
+  throw new UserError(
+    `${join(dataDir, 'cluster.json')} is missing, and the folder has the data of ${left.join(', ')}, not of ${counted(replicas, 'replica')}. ` +
+      `Restore the file, or repeat the cluster's earlier settings, such as its port and --replicas ${left.length}. For an empty cluster, move the folder away`,
+  );
+}
+
+/**
  * Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data.
  */
 export async function checkStore(
@@ -82,7 +102,8 @@ export async function checkStore(
   checkKeys(config);
   const wasOwn = existing !== undefined && hasOwnStore(existing.config);
   if (hasOwnStore(config)) {
-    if (existing === undefined || wasOwn) return;
+    if (existing === undefined) return checkLeftReplicas(config);
+    if (wasOwn) return;
     throw new UserError(
       `the data of this cluster is in the etcd at ${existing.config.store.endpoints.join(', ')}, so store.endpoints cannot be empty. See ${guide}`,
     );
