@@ -1,5 +1,5 @@
 /** A broken invariant of our own: a bug, never a user's mistake. */
-class AssertionError extends Error {
+export class AssertionError extends Error {
   override name = 'AssertionError';
 }
 

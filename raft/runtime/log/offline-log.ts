@@ -12,13 +12,13 @@ import type { Disk } from '../disk/disk.ts';
 import { openWal } from '../wal/open-wal.ts';
 import type { SnapshotMark, WalMetadata } from '../wal/payload.ts';
 import { listSegments } from '../wal/segment-files.ts';
+import { type LogExtent, checkAgainstState } from './check-against-state.ts';
+import { SnapshotStore } from './snapshot-store.ts';
 
 /** The log of a stopped member. */
-export interface OfflineLog {
+export interface OfflineLog extends LogExtent {
   readonly hardState: HardState;
-  readonly mark: SnapshotMark;
   readonly entries: readonly Entry[];
-  readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   /** the configuration at the end of the log, committed or not */
   readonly confState: ConfState;
@@ -99,7 +99,30 @@ export async function readOfflineLog(dataDir: string, metadata: WalMetadata, log
   const { hardState, mark, entries } = state;
   const last = entries.at(-1) ?? mark.logStart;
   const { index: lastIndex, term: lastTerm } = last;
-  return { hardState, mark, entries, lastIndex, lastTerm, confState: confStateAt(state), writtenAtMs };
+  return {
+    hardState,
+    mark,
+    entries,
+    lastIndex,
+    lastTerm,
+    bytes: wal.bytes,
+    confState: confStateAt(state),
+    writtenAtMs,
+  };
+}
+
+/** Throws CorruptFileError if a member that has applied the entries up to `applied` would refuse to start. */
+export async function checkOfflineLog(
+  dataDir: string,
+  offline: OfflineLog,
+  applied: LogIndex,
+  log: Log,
+): Promise<void> {
+  // a start would create the folder
+  const disk = isMissing(join(dataDir, 'snap'))
+    ? { ...readOnlyDisk, readdir: () => Promise.resolve([]) }
+    : readOnlyDisk;
+  await checkAgainstState(dataDir, offline, applied, await SnapshotStore.open(join(dataDir, 'snap'), true, log, disk));
 }
 
 /** Appends entries to the log; they are durable when it resolves. The caller must have locked the directory. */

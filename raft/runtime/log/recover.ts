@@ -3,7 +3,7 @@ import type { Log } from '../../../base/log.ts';
 import { decodeConfChange } from '../../core/conf-change-codec.ts';
 import { emptyConfState } from '../../core/memory-storage.ts';
 import type { ConfChange, ConfState, HardState, LogIndex } from '../../core/types.ts';
-import { CorruptFileError } from '../disk/disk-error.ts';
+import { checkAgainstState } from './check-against-state.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import type { RaftNodeOptions } from '../types.ts';
 import { openWal } from '../wal/open-wal.ts';
@@ -62,15 +62,10 @@ export async function recover(
   });
   try {
     const snapshots = await SnapshotStore.open(join(options.dataDir, 'snap'), fsync, log, platform.disk);
-    const applied = await restoreMachine(options, state, snapshots, log);
     const lastIndex = state.entries.at(-1)?.index ?? state.mark.logStart.index;
-    if (applied > lastIndex) {
-      throw new CorruptFileError(
-        dir,
-        wal.bytes,
-        `the log ends at entry ${lastIndex}, but the state machine has applied ${applied}: the log was truncated or lost`,
-      );
-    }
+    const extent = { mark: state.mark, lastIndex, bytes: wal.bytes };
+    await checkAgainstState(options.dataDir, extent, options.machine.durableIndex, snapshots);
+    const applied = await restoreMachine(options, state, snapshots, log);
     await snapshots.prune(options.machine.durableIndex);
     const fields = { created, logStart: state.mark.logStart.index, lastIndex, applied, commit: state.hardState.commit };
     log.info(fields, created ? 'created a new log' : 'read the log');
@@ -82,7 +77,7 @@ export async function recover(
 }
 
 async function restoreMachine(
-  { machine, dataDir }: RaftNodeOptions,
+  { machine }: RaftNodeOptions,
   { mark }: WalState,
   snapshots: SnapshotStore,
   log: Log,
@@ -90,14 +85,6 @@ async function restoreMachine(
   const durable = machine.durableIndex;
   if (durable >= mark.index) return durable;
   if (mark.kind === 'boot') return mark.index;
-  if (!(await snapshots.indexes()).includes(mark.index)) {
-    throw new CorruptFileError(
-      dataDir,
-      0,
-      `the state machine holds entries up to ${durable}, but the log begins after ${mark.index} and there is no ` +
-        `snapshot file ${snapshots.file(mark.index)}: the state was lost or replaced by an older copy`,
-    );
-  }
   log.info({ index: mark.index, durable }, 'restoring the state machine from the snapshot file');
   const { meta, chunks } = await snapshots.load(mark.index);
   await machine.restore(meta, chunks);

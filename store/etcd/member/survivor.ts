@@ -6,6 +6,7 @@ import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import {
   MissingLogError,
   type OfflineLog,
+  checkOfflineLog,
   confStateAt,
   readOfflineLog,
 } from '../../../raft/runtime/log/offline-log.ts';
@@ -78,6 +79,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
   const { identity, state, isRejected } = await readStore(dataDir);
   const { memberId, clusterId } = identity;
   const offline = await readOfflineLog(raftDir(dataDir), { nodeId: memberId, clusterId }, log);
+  await checkOfflineLog(raftDir(dataDir), offline, state.appliedIndex, log);
   const { mark, entries, hardState, lastIndex, confState } = offline;
   if (state.appliedIndex < mark.index && mark.kind !== 'boot') {
     const where = `the store holds entries up to ${state.appliedIndex}, the log begins after ${mark.index}`;

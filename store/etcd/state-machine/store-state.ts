@@ -1,5 +1,6 @@
+import { AssertionError } from '../../../base/assert.ts';
 import { AuthStore, type AuthMeta } from '../../auth/auth-store.ts';
-import { type Backend, type VisitEntry, visitEntries } from '../../backend/backend.ts';
+import { type Backend, BackendError, type VisitEntry, visitEntries } from '../../backend/backend.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { Lease, StoreSink } from '../../mvcc/types.ts';
 import { authKey, parseAuthRole, parseAuthUser } from './auth-records.ts';
@@ -30,7 +31,7 @@ export interface MetaRecord {
 /** the backend's key ranges for all but the MVCC records. They hold little data, and must be loaded first */
 const smallRanges = [{ lt: recordRange.gte }, { gte: recordRange.lt }];
 
-/** Loads a backend into memory. The backend must not change meanwhile. */
+/** Loads a backend into memory. The backend must not change meanwhile. Throws BackendError if its records conflict. */
 export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink: StoreSink): Promise<StoreState> {
   const sessions = new Sessions();
   const members = new Map<string, MemberRecord>();
@@ -64,8 +65,14 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   const load: VisitEntry = (key, value) => {
     if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
   };
-  // scan the whole backend: nearly all entries are MVCC records, and a full scan is faster than a range read
-  await (backend.scan?.(load) ?? visitEntries(backend, load));
-  mvcc.endLoad();
+  try {
+    // scan the whole backend: nearly all entries are MVCC records, and a full scan is faster than a range read
+    await (backend.scan?.(load) ?? visitEntries(backend, load));
+    mvcc.endLoad();
+  } catch (error) {
+    if (!(error instanceof AssertionError)) throw error;
+    const cause = 'as when files of different backups are mixed. Run `kuorum verify` for details';
+    throw new BackendError('corrupt', `the store's records do not fit together, ${cause}`, { cause: error });
+  }
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };
 }
