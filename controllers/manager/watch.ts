@@ -1,5 +1,6 @@
 import { specEqual } from '../../api/meta/deep-equal.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import { keyOf } from '../../client/types.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../client/types.ts';
 
 /** What to watch: all objects of a resource, or only those that a given informer caches. */
@@ -49,6 +50,9 @@ export const watch = <T extends KubeObject>(
     });
   },
 });
+
+/** Returns `default/web` for the object `default/web-3`: the key of the StatefulSet or CronJob that may need this name. */
+export const keyBeforeNumber = (object: KubeObject): string | undefined => /^(.*)-\d+$/.exec(keyOf(object))?.[1];
 
 /** Returns a `when` filter that ignores updates in which the result of `partOf` has not changed. */
 export const changed =

@@ -138,7 +138,11 @@ const watches = [
     when: changed((pod) => [pod.spec?.nodeName, isDone(pod)]),
     wakes: (pod) => (claimNamesOf(pod).length > 0 ? everything : undefined),
   }),
-  watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
+  watch(persistentVolumeClaims, {
+    on: ['added', 'updated'],
+    when: ({ spec }, before) => spec?.volumeName !== before?.spec?.volumeName,
+    wakes,
+  }),
   watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
   watch(nodes, { when: changed(nodeState), wakes }),
   watch(csiDrivers, { wakes }),

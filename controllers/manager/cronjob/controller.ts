@@ -12,6 +12,7 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { isJobFinished } from '../job/view.ts';
 import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
+import { keyBeforeNumber, watch } from '../watch.ts';
 import { WrittenVersions } from '../written-versions.ts';
 import { observedStatus, planStart, scheduledJob, surplusHistory } from './plan.ts';
 import type { Note } from './plan.ts';
@@ -23,6 +24,7 @@ export function cronJobController(context: ControllerContext): Controller {
     name: 'cronjob',
     for: cronJobs,
     owns: [jobs],
+    watches: [watch(jobs, { on: ['deleted'], wakes: keyBeforeNumber })],
     reconcile: (cronJob) => schedules.sync(cronJob),
     forget: (key) => schedules.forget(key),
   });
@@ -92,7 +94,9 @@ class Schedules {
     for (const reference of replaced) await this.#delete(cronJob, reference);
     const active = isReplacing ? [] : (status.active ?? []);
     const job = await this.#createJob(cronJob, scheduledJob(cronJob, dueMs, this.#zone));
-    const isKnown = !job || isJobFinished(job) || active.some(({ uid }) => uid === job.metadata?.uid);
+    // Another owner's Job has the name. The run stays due, and starts if that Job is deleted in time.
+    if (job === undefined) return { ...status, active };
+    const isKnown = isJobFinished(job) || active.some(({ uid }) => uid === job.metadata?.uid);
     return {
       ...status,
       active: isKnown ? active : [...active, referenceTo(job)],

@@ -76,7 +76,8 @@ class BudgetStatus {
       const message = `Failed to calculate the number of expected pods: ${messageOf(error)}`;
       this.#recorder.event(podDisruptionBudgets, budget, 'Warning', 'CalculateExpectedPodCountFailed', message);
       await this.#write(budget, failedStatus(view, messageOf(error)));
-      return undefined;
+      // retry, because no event wakes the budget when a missing owner appears
+      throw error;
     }
     if (selected.length === 0)
       this.#recorder.event(podDisruptionBudgets, budget, 'Normal', 'NoPods', 'No matching pods found');

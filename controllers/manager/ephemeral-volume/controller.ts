@@ -26,15 +26,16 @@ function claimFor(pod: Pod, volume: Volume): PersistentVolumeClaim {
 
 const ephemeralVolumes = ({ spec }: Pod): Volume[] => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 
-const podOf = (claim: PersistentVolumeClaim): string | undefined => {
-  const owner = controllerOf(claim);
-  return owner?.kind === 'Pod' ? `${claim.metadata?.namespace}/${owner.name}` : undefined;
-};
+/** the index of pods by the keys of the claims that their ephemeral volumes need */
+const claimIndex = 'ephemeralClaim';
 
 /** Creates the claims of `ephemeral` volumes. */
 export function ephemeralVolumeController(context: ControllerContext): Controller {
   const recorder = context.recorder('ephemeral_volume');
   const claims = context.informers.informer(persistentVolumeClaims).lister;
+  const users = context.informers.informer(pods);
+  users.addIndex(claimIndex, (pod) => ephemeralVolumes(pod).map((volume) => keyOf(claimFor(pod, volume))));
+  const usersOf = (claim: PersistentVolumeClaim): string[] => users.lister.byIndex(claimIndex, keyOf(claim)).map(keyOf);
 
   const createClaim = async (pod: Pod, volume: Volume): Promise<void> => {
     const claim = claimFor(pod, volume);
@@ -54,7 +55,7 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
     for: pods,
     only: (pod) => ephemeralVolumes(pod).length > 0 && isPodActive(pod),
     when: (_, before) => before === undefined,
-    watches: [watch(persistentVolumeClaims, { on: ['deleted'], wakes: podOf })],
+    watches: [watch(persistentVolumeClaims, { on: ['deleted'], wakes: usersOf })],
     async reconcile(pod) {
       for (const volume of ephemeralVolumes(pod)) await createClaim(pod, volume);
     },

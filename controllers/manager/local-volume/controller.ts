@@ -84,6 +84,7 @@ export function localVolumeController(context: ControllerContext): Controller {
   const classes = informers.informer(storageClasses).lister;
   const machines = informers.informer(nodes).lister;
   const remove = volumeRemover(context);
+  const waitingClaims = (): string[] => claims.list().filter(isOurs).map(keyOf);
 
   async function provision(claim: PersistentVolumeClaim, storageClass: StorageClass): Promise<Requeue> {
     const plan = planProvision(claim, storageClass, (name) => machines.get(name));
@@ -107,6 +108,8 @@ export function localVolumeController(context: ControllerContext): Controller {
     watches: [
       watch(persistentVolumeClaims, { on: ['added', 'updated'], when: hasWork, wakes: keyOf }),
       watch(persistentVolumes, { wakes: keyOf }),
+      watch(persistentVolumes, { on: ['deleted'], wakes: waitingClaims }),
+      watch(storageClasses, { on: ['added'], wakes: waitingClaims }),
       watch(nodes, { on: ['added', 'updated'], wakes: ({ metadata }) => removalsOf(metadata?.annotations, 'removed') }),
       watch(nodes, { on: ['deleted'], wakes: () => volumes.list().map(keyOf) }),
     ],

@@ -31,7 +31,7 @@ export function rootCaController(context: ControllerContext): Controller {
     workers: 2,
     for: namespaces,
     only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
-    watches: [watch(maps, { on: ['updated', 'deleted'], wakes: ({ metadata }) => metadata?.namespace })],
+    watches: [watch(maps, { wakes: ({ metadata }) => metadata?.namespace })],
     async reconcile(_, namespace) {
       const existing = maps.lister.get(mapName, namespace);
       const wanted = wantedMap(namespace, rootCa, existing);

@@ -6,6 +6,7 @@ import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
 import type { Lister, ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import { patchOwners } from '../claim.ts';
@@ -15,6 +16,7 @@ import { untilAvailableMs } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { RevisionHistory, nameOf, templateOf } from '../revision-history.ts';
 import { sameStatus } from '../same-status.ts';
+import { changed, keyBeforeNumber, watch } from '../watch.ts';
 import { WrittenVersions } from '../written-versions.ts';
 import {
   claimOwners,
@@ -27,16 +29,28 @@ import {
 import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus } from './plan.ts';
 import type { SetView, Step } from './plan.ts';
 
-/** the delay before the next sync while a claim still belongs to an earlier pod */
-const claimWaitMs = 1000;
-
 /** Maintains the numbered pods of StatefulSets, each with its own claims. */
 export function statefulSetController(context: ControllerContext): Controller {
   const members = new Members(context);
+  const sets = context.informers.informer(statefulSets).lister;
+  // A claim is named `template-set-ordinal`. Its owners and labels do not tell which set needs it.
+  const usersOf = (claim: PersistentVolumeClaim): string[] =>
+    sets
+      .list(claim.metadata?.namespace)
+      .filter((set) => keyBeforeNumber(claim)?.endsWith(`-${nameOf(set)}`))
+      .map(keyOf);
   return reconciler(context, {
     name: 'statefulset',
     for: statefulSets,
     owns: [members.owned],
+    watches: [
+      watch(pods, { on: ['deleted'], wakes: keyBeforeNumber }),
+      watch(persistentVolumeClaims, {
+        on: ['updated', 'deleted'],
+        when: changed(({ metadata }) => metadata?.ownerReferences),
+        wakes: usersOf,
+      }),
+    ],
     reconcile: (set, key, _, correct) => members.sync(set, key, correct),
     forget: (key) => members.forget(key),
   });
@@ -87,32 +101,24 @@ class Members {
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
     for (const pod of pods) await this.#keepMember(set, pod);
-    const waitMs = isCurrent ? await this.#carryOut(set, planPods(view), known) : undefined;
+    if (isCurrent) await this.#carryOut(set, planPods(view), known);
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
-    const requeueAfterMs = waitMs ?? untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);
+    const requeueAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);
     return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
   }
 
-  /**
-   * Deletes or creates pods as `steps` say. Returns a retry delay in ms if a new pod must wait for an old claim.
-   */
-  async #carryOut(
-    set: StatefulSet,
-    steps: readonly Step[],
-    revisions: readonly ControllerRevision[],
-  ): Promise<number | undefined> {
+  /** Deletes or creates pods as `steps` say. A new pod waits while one of its claims is stale. */
+  async #carryOut(set: StatefulSet, steps: readonly Step[], revisions: readonly ControllerRevision[]): Promise<void> {
     const doomed = steps.flatMap((step) => (step.action === 'delete' ? [step.pod] : []));
     const wanted: Pod[] = [];
-    let waitMs: number | undefined;
     for (const step of steps) {
       if (step.action !== 'create') continue;
       const revision = revisions.find((other) => nameOf(other) === step.revision);
       const template = revision ? templateOf(revision) : (set.spec?.template ?? {});
       const pod = memberPod(set, step.ordinal, step.revision, template);
       const stale = await this.#makeClaims(set, step.ordinal, nameOf(pod));
-      if (stale) waitMs = claimWaitMs;
-      else wanted.push(pod);
+      if (!stale) wanted.push(pod);
       if (stale?.metadata?.deletionTimestamp) {
         const message = `Create Pod ${nameOf(pod)} in StatefulSet ${nameOf(set)} failed error: pvc ${nameOf(stale)} is being deleted`;
         this.#recorder.event(statefulSets, set, 'Warning', 'FailedCreate', message);
@@ -123,7 +129,6 @@ class Members {
     const created = wanted.length > 0 && !deleted ? await this.owned.create(set, wanted) : undefined;
     const error = deleted?.error ?? created?.error;
     if (error !== undefined) throw error;
-    return waitMs;
   }
 
   /** Creates the pod's claims. Stops at one that is being deleted or belongs to an earlier pod, and returns it. */
@@ -157,7 +162,8 @@ class Members {
     const isStaying = deletionTimestamp === undefined && isWanted(set, ordinal);
     const labels = isStaying ? identityLabelsToRestore(pod, ordinal) : undefined;
     if (labels) await this.#podClient.patch(name, 'merge', { metadata: { uid, labels } }, namespace);
-    if (isStaying && pod.status?.phase === 'Pending') await this.#makeClaims(set, ordinal, name);
+    if (isStaying && !set.metadata?.deletionTimestamp && pod.status?.phase === 'Pending')
+      await this.#makeClaims(set, ordinal, name);
     const hasNewOwners = await this.#keepClaimOwners(set, pod, ordinal);
     // the first owners of a new pod's claims are part of its creation, not an update
     const isNewSpec = set.status?.observedGeneration !== set.metadata?.generation;
