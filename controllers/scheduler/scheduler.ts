@@ -278,10 +278,10 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   const queue = new SchedulingQueue(options.backoff);
   const waiting = new WaitingPods({ queue, cache, groups: listers.podGroups, clock });
   const volumes = new VolumeBinder(client, listers, clock, (pod) => profileOf(pod)?.volumesBoundMs);
-  const claims = new ClaimBinder(client, cache.devices, clock, (pod) => profileOf(pod)?.devicesBoundMs);
   const extenders = (options.extenders ?? []).map((settings) => new Extender(settings));
   const recorders = recordersFor(profiles, { ...options, clock, log });
   const { recorderOf } = recorders;
+  const claims = new ClaimBinder(client, cache.devices, clock, (pod) => profileOf(pod)?.devicesBoundMs, recorderOf);
   const nominations = new Nominations();
   const budgets = factory.informer(podDisruptionBudgets).lister;
   const preemptor = new Preemptor({ client, recorderOf, nominations, budgets, clock, log });

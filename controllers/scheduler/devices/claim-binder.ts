@@ -4,6 +4,7 @@ import type { AllocationResult, ResourceClaim } from '../../../api/types/resourc
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isConflict, isNotFound } from '../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeClient, ResourceClient } from '../../../client/types.ts';
@@ -26,13 +27,21 @@ export class ClaimBinder implements ReservePlugin {
   readonly #devices: ClusterDevices;
   readonly #clock: Clock;
   readonly #boundMsOf: (pod: Pod) => number | undefined;
+  readonly #recorderOf: (pod: Pod) => EventRecorder;
   /** callbacks that wake the pods that wait for their devices to be prepared */
   readonly #waiting = new Set<() => void>();
   #stopped = false;
 
   /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
-  constructor(client: KubeClient, devices: ClusterDevices, clock: Clock, boundMsOf: (pod: Pod) => number | undefined) {
+  constructor(
+    client: KubeClient,
+    devices: ClusterDevices,
+    clock: Clock,
+    boundMsOf: (pod: Pod) => number | undefined,
+    recorderOf: (pod: Pod) => EventRecorder,
+  ) {
     this.#boundMsOf = boundMsOf;
+    this.#recorderOf = recorderOf;
     this.#client = client;
     this.#devices = devices;
     this.#clock = clock;
@@ -68,6 +77,10 @@ export class ClaimBinder implements ReservePlugin {
           await this.#allocate(pod, claim, allocation, extended, written);
         }
         for (const claim of wanted.allocated) written.push(await this.#write(claim, pod, undefined));
+        if (written.some((claim) => bindingState(claim, this.#clock.nowMs()) === 'waiting')) {
+          const message = `waiting for binding conditions for device on node ${keyOf(node)}`;
+          this.#recorderOf(pod).event(pods, pod, 'Normal', 'BindingConditionsPending', message);
+        }
         await this.#prepared(written, this.#boundMsOf(pod));
       },
       unreserve: async () => {
