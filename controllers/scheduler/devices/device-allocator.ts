@@ -4,9 +4,23 @@ import type { AllocatedDevices } from './allocated-devices.ts';
 import { allocationOf } from './allocation-result.ts';
 import { ConstraintCheck } from './device-constraints.ts';
 import { OfferedDevices } from './device-pools.ts';
-import { devicesOf, alternativesOf } from './device-requests.ts';
+import { alternativesOf, devicesOf, devicesPerClaimMax } from './device-requests.ts';
 import type { DeviceClassLookup } from './device-requests.ts';
 import { DeviceSearch } from './device-search.ts';
+import type { Need } from './device-search.ts';
+
+/** Returns a message if a claim needs more devices than it can hold, even with its smallest alternatives. */
+function excessOf(needs: readonly Need[]): string | undefined {
+  const counts: number[] = [];
+  for (const { claim, wishes } of needs) {
+    const before = counts[claim] ?? 0;
+    const count = Math.min(...wishes.map((wish) => wish.count));
+    if (before + count > devicesPerClaimMax)
+      return `${wishes[0]?.place}: adding ${count} devices exceeds the claim limit of ${devicesPerClaimMax}, with ${before} already accounted for`;
+    counts[claim] = before + count;
+  }
+  return undefined;
+}
 
 /** Finds devices for ResourceClaims. One instance can be reused for several nodes. */
 export class DeviceAllocator {
@@ -40,6 +54,8 @@ export class DeviceAllocator {
         wishes: alternativesOf(claim, request, context),
       })),
     );
+    const excess = excessOf(needs);
+    if (excess !== undefined) return excess;
     const constraints = claims.map(({ spec }) =>
       (spec?.devices?.constraints ?? []).map((each) => new ConstraintCheck(each)),
     );

@@ -35,11 +35,15 @@ export class ConstraintCheck {
    */
   add(names: readonly string[], device: OfferedDevice): boolean {
     if (!this.#concerns(names)) return true;
-    const value = attributeOf(device, this.#attribute);
+    const value = this.valueFor(device);
     if (value === undefined) return false;
     if (this.#distinct ? this.#values.includes(value) : this.#values.some((other) => other !== value)) return false;
     this.#values.push(value);
     return true;
+  }
+
+  valueFor(device: OfferedDevice): string | undefined {
+    return attributeOf(device, this.#attribute);
   }
 
   /** Undoes the last successful `add` for the request. */

@@ -39,6 +39,8 @@ export class DeviceSearch {
   /** by device id, the indexes of the claims that get the whole device */
   readonly #owners = new Map<string, number[]>();
   readonly #shares = new Map<string, Capacity[]>();
+  /** the results of `#traitsOf`, by device id */
+  readonly #traits = new Map<string, string>();
   #tries = 0;
 
   constructor(
@@ -69,20 +71,49 @@ export class DeviceSearch {
   /**
    * Picks `missing` more devices for a request.
    * It tries only candidates from index `from` on, because another order of the same devices is no new solution.
+   * It also skips the kinds of devices that have `failed`: a solution with such a device would have worked with the
+   * earlier one, too. So it finds the same first solution as a full search.
    */
-  #pick(at: number, wish: RequestAlternative, missing: number, from: number): boolean {
+  #pick(at: number, wish: RequestAlternative, missing: number, from: number, failed: readonly string[] = []): boolean {
     if (missing === 0) return this.#fulfil(at + 1);
     const { claim } = this.#needs[at]!;
     if (missing > devicesPerClaimMax - this.#choices[claim]!.length) return false;
     for (let i = from; i < wish.candidates.length; i++) {
       const device = wish.candidates[i]!;
       if (!this.#isFree(claim, wish, device) || !wish.selects(device)) continue;
+      if (failed.length > 0 && failed.includes(this.#kindOf(device))) continue;
       const undo = this.#take(claim, wish, device);
       if (undo === undefined) continue;
-      if (this.#pick(at, wish, missing - 1, i + 1)) return true;
+      if (this.#pick(at, wish, missing - 1, i + 1, failed)) return true;
       undo();
+      failed = [...failed, this.#kindOf(device)];
     }
     return false;
+  }
+
+  /** Devices of one kind can swap places in any solution. A device that is in use is a kind of its own. */
+  #kindOf(device: OfferedDevice): string {
+    const { id } = device;
+    if (this.#allocated.isUsed(id) || this.#owners.get(id)?.length || this.#shares.get(id)?.length) return id;
+    if (!this.#traits.has(id)) this.#traits.set(id, this.#traitsOf(device));
+    return this.#traits.get(id)!;
+  }
+
+  /** Encodes everything that the search reads from an unused device. */
+  #traitsOf(offered: OfferedDevice): string {
+    const { id, device, pool } = offered;
+    const wishes = this.#needs.flatMap((need) => need.wishes);
+    // the order of the devices decides whether a request for all of them fails or throws
+    if (wishes.some((wish) => wish.isForAll && wish.candidates.includes(offered))) return id;
+    try {
+      const fits = wishes.map((wish) => wish.selects(offered) && isTolerated(device, wish.spec.tolerations));
+      const values = this.#constraints.flat().map((check) => check.valueFor(offered));
+      const counters = pool.counterSets.size > 0 && [pool.id, device.consumesCounters];
+      return JSON.stringify([fits, values, counters, device.capacity, device.allowMultipleAllocations]);
+    } catch {
+      // the search reports a selector's error only if it tries that request on this device
+      return id;
+    }
   }
 
   #takeAll(at: number, wish: RequestAlternative): boolean {
