@@ -27,9 +27,9 @@ void t.test('field selectors match objects', (t) => {
   }
   t.equal(parseFieldSelector('spec.unschedulable=false', of('Node')).matches({ spec: {} }), true);
   t.equal(parseFieldSelector('metadata.name=p,spec.nodeName!=x', of('Pod')).exact('metadata.name'), 'p');
-  const slice = { spec: { nodeName: 'n', driver: 'gpu.example.com' } };
+  const slice = { spec: { nodeName: 'n', driver: 'gpu.example.com', pool: { name: 'p' } } };
   const ofSlices = parseFieldSelector(
-    'spec.nodeName=n,spec.driver=gpu.example.com',
+    'spec.nodeName=n,spec.driver=gpu.example.com,spec.pool.name=p',
     of('ResourceSlice', 'resource.k8s.io'),
   );
   t.equal(ofSlices.matches(slice), true);

@@ -51,5 +51,5 @@ export const resourceSlice = kind<ResourceSlice>({
       Pool: ['resource.v1.ResourcePool', 'name'],
     },
   },
-  fieldLabels: fieldPaths('metadata.name', 'spec.nodeName', 'spec.driver'),
+  fieldLabels: fieldPaths('metadata.name', 'spec.nodeName', 'spec.driver', 'spec.pool.name'),
 });
