@@ -27,7 +27,7 @@ export const requestsMax = 32;
 const selectorsMax = 32;
 const firstAvailableMax = 8;
 const expressionBytesMax = 10 * 1024;
-const parametersBytesMax = 10 * 1024;
+const driverDataBytesMax = 10 * 1024;
 
 const effects = ['NoExecute', 'NoSchedule', 'None'];
 const notARequest =
@@ -164,16 +164,19 @@ function validateConstraint(constraint: DeviceConstraint, path: string, names: R
   return [...errors, required(path, why)];
 }
 
+/** Validates a driver's own data, which may be any JSON object of limited size. */
+export function validateDriverData(data: unknown, path: string): FieldError[] {
+  if (data === undefined || data === null) return [required(path)];
+  if (byteLength(JSON.stringify(data)) > driverDataBytesMax) return [tooLong(path, driverDataBytesMax)];
+  return isObject(data) ? [] : [invalid(path, '<value omitted>', 'must be a valid JSON object')];
+}
+
 export function validateOpaque(opaque: OpaqueDeviceConfiguration | undefined, path: string): FieldError[] {
   if (!opaque) return [required(path)];
-  const errors = csiDriverName(`${path}.driver`, opaque.driver);
-  const at = `${path}.parameters`;
-  const parameters: unknown = opaque.parameters;
-  if (parameters === undefined || parameters === null) return [...errors, required(at)];
-  const bytes = byteLength(JSON.stringify(parameters));
-  if (bytes > parametersBytesMax) return [...errors, tooLong(at, parametersBytesMax)];
-  if (isObject(parameters)) return errors;
-  return [...errors, invalid(at, '<value omitted>', 'must be a valid JSON object')];
+  return [
+    ...csiDriverName(`${path}.driver`, opaque.driver),
+    ...validateDriverData(opaque.parameters, `${path}.parameters`),
+  ];
 }
 
 export function validateDeviceClaim(claim: DeviceClaim | undefined, path: string): FieldError[] {

@@ -1,5 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import type { FieldError } from '../../meta/field-error.ts';
+import { forbidden, type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateAnnotations, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -11,6 +11,9 @@ const validateTemplate = ({ metadata, spec }: ResourceClaimTemplate): FieldError
   ...validateObjectMeta(metadata, true, nameIsDnsSubdomain),
   ...validateLabels(spec?.metadata?.labels, 'spec.metadata.labels'),
   ...validateAnnotations(spec?.metadata?.annotations, 'spec.metadata.annotations'),
+  ...Object.keys(spec?.metadata ?? {})
+    .filter((key) => key !== 'labels' && key !== 'annotations')
+    .map((key) => forbidden(`spec.metadata.${key}`, 'cannot be set')),
   ...validateDeviceClaim(spec?.spec?.devices, 'spec.spec.devices'),
 ];
 

@@ -1,16 +1,28 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import {
+  forbidden,
+  invalid,
+  newErrors,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+  type FieldError,
+} from '../../meta/field-error.ts';
+import { formatIp, isMapped, parseCidr } from '../../meta/ip.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
-import { nameIsDnsSubdomain } from '../../meta/names.ts';
+import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type {
+  AllocatedDeviceStatus,
   AllocationResult,
   DeviceSubRequest,
   ExactDeviceRequest,
   ResourceClaim,
   ResourceClaimConsumerReference,
 } from '../../types/resource-v1.ts';
+import { validateConditions } from '../../validation/conditions.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
 import { dnsLabel, each } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
@@ -22,6 +34,7 @@ import {
   requestsMax,
   validateDeviceClaim,
   validateDeviceToleration,
+  validateDriverData,
   validateOpaque,
   validateRequestRef,
   validateRequestRefs,
@@ -29,6 +42,11 @@ import {
 
 const reservedForMax = 256;
 const resultsMax = 32;
+const conditionsMax = 8;
+const ipsMax = 16;
+const interfaceNameBytesMax = 256;
+const hardwareAddressBytesMax = 128;
+const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 const validateClaim = ({ metadata, spec }: ResourceClaim): FieldError[] => [
   ...validateObjectMeta(metadata, true, nameIsDnsSubdomain),
@@ -50,6 +68,9 @@ function validateAllocation(allocation: AllocationResult, names: ReadonlySet<str
       ...csiDriverName(`${at}.driver`, result.driver),
       ...poolName(`${at}.pool`, result.pool),
       ...dnsLabel(`${at}.device`, result.device ?? ''),
+      ...(result.shareID === undefined || uuid.test(result.shareID)
+        ? []
+        : [invalid(`${at}.shareID`, result.shareID, 'must be a lowercase UUID in 8-4-4-4-12 format')]),
       ...each(result.tolerations, `${at}.tolerations`, validateDeviceToleration),
     ]),
     ...listOf(devices?.config, `${path}.devices.config`, 2 * requestsMax, ({ source, requests, opaque }, at) => {
@@ -88,9 +109,38 @@ function dropFreedDevices(claim: ResourceClaim, old: ResourceClaim): void {
   else delete claim.status.devices;
 }
 
-function validateDevices(claim: ResourceClaim): FieldError[] {
+/** Unlike a CIDR block, the address of an interface keeps the bits after its prefix. */
+function validateInterfaceAddress(text: string, path: string): FieldError[] {
+  const parsed = parseCidr(text);
+  if (!parsed)
+    return [invalid(path, text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')];
+  if (isMapped(parsed.ip)) return [invalid(path, text, 'must not have an IPv4-mapped IPv6 address')];
+  const canonical = `${formatIp(parsed.ip)}/${parsed.bits}`;
+  return canonical === text ? [] : [invalid(path, text, `must be in canonical form ("${canonical}")`)];
+}
+
+/** Validates what a driver reports about a device. */
+function validateReport(report: Partial<AllocatedDeviceStatus>, path: string): FieldError[] {
+  const { data, networkData } = report;
+  const conditions = report.conditions ?? [];
+  const limited = (field: 'interfaceName' | 'hardwareAddress', max: number): FieldError[] =>
+    byteLength(networkData?.[field] ?? '') > max ? [tooLong(`${path}.networkData.${field}`, max)] : [];
+  return [
+    ...(conditions.length > conditionsMax ? [tooMany(`${path}.conditions`, conditions.length, conditionsMax)] : []),
+    ...validateConditions(conditions, `${path}.conditions`),
+    ...(data === undefined ? [] : validateDriverData(data, `${path}.data`)),
+    ...limited('interfaceName', interfaceNameBytesMax),
+    ...limited('hardwareAddress', hardwareAddressBytesMax),
+    ...listOf(networkData?.ips, `${path}.networkData.ips`, ipsMax, validateInterfaceAddress, String),
+  ];
+}
+
+function validateDevices(claim: ResourceClaim, old: ResourceClaim): FieldError[] {
   const allocated = allocatedIds(claim);
-  const check = (device: DeviceId, at: string): FieldError[] => [
+  const stored = new Map(old.status?.devices?.map((device) => [deviceId(device), device]));
+  const check = (device: AllocatedDeviceStatus, at: string): FieldError[] => [
+    // earlier releases stored reports without checking them
+    ...newErrors(validateReport(device, at), validateReport(stored.get(deviceId(device)) ?? {}, at)),
     ...csiDriverName(`${at}.driver`, device.driver),
     ...poolName(`${at}.pool`, device.pool),
     ...dnsLabel(`${at}.device`, device.device ?? ''),
@@ -112,7 +162,7 @@ function validateClaimStatus(claim: ResourceClaim, old: ResourceClaim): FieldErr
   const at = 'status.reservedFor';
   const errors = [
     ...listOf(reservedFor, at, reservedForMax, validateConsumer, ({ uid }) => uid),
-    ...validateDevices(claim),
+    ...validateDevices(claim, old),
   ];
   if (reservedFor?.length && !allocation) {
     errors.push(forbidden(at, 'may not be specified when `allocated` is not set'));

@@ -1,5 +1,13 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { forbidden, invalid, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
+import {
+  forbidden,
+  invalid,
+  newErrors,
+  notSupported,
+  required,
+  tooLong,
+  type FieldError,
+} from '../../meta/field-error.ts';
 import { byteLength, isLabelValue } from '../../meta/names.ts';
 import { validateImmutable } from '../../meta/object-meta.ts';
 import type {
@@ -12,7 +20,7 @@ import type {
   ResourceSliceSpec,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, named, qualifiedName } from '../../validation/field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, named, qualifiedName } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import { listOf, poolName } from './device-claim-validation.ts';
 import { validateIdentifier, validatePartitionAttribute } from './partition-attribute.ts';
@@ -26,7 +34,7 @@ const countersMax = 32;
 const attributesMax = 32;
 const taintsMax = 16;
 const valueBytesMax = 64;
-const domainBytesMax = 63;
+const bindingConditionsMax = 4;
 const idBytesMax = 32;
 const taintEffects = ['NoExecute', 'NoSchedule', 'None'];
 const attributeTypes = ['int', 'bool', 'string', 'version', 'ints', 'bools', 'strings', 'versions'] as const;
@@ -36,14 +44,11 @@ const semver =
 /** Validates an attribute or capacity name: `domain/id`, or just `id`, which implies the driver's domain. */
 function validateQualifiedId(name: string, path: string): FieldError[] {
   if (name === '') return [required(path, 'name required')];
-  const slash = name.indexOf('/');
-  const [domain, id] = slash < 0 ? [undefined, name] : [name.slice(0, slash), name.slice(slash + 1)];
-  const errors: FieldError[] = [];
-  if (domain !== undefined) {
-    if (domain === '') errors.push(required(path, 'the domain must not be empty'));
-    else if (byteLength(domain) > domainBytesMax) errors.push(tooLong(path, domainBytesMax));
-    else errors.push(...dnsSubdomain(path, domain));
-  }
+  const [id = '', domain, ...more] = name.split('/').reverse();
+  // Kubernetes does not check a name with several slashes
+  if (more.length > 0) return [];
+  if (domain === '') return [required(path, 'the domain must not be empty')];
+  const errors = domain === undefined ? [] : csiDriverName(path, domain);
   if (id === '') return [...errors, required(path, 'the name must not be empty')];
   return [...errors, ...(byteLength(id) > idBytesMax ? [tooLong(path, idBytesMax)] : validateIdentifier(id, path))];
 }
@@ -136,6 +141,23 @@ function validateDeviceNodes(device: Device, path: string, perDevice: boolean): 
   return [invalid(path, null, only)];
 }
 
+function validateBindingConditions(device: Device, path: string): FieldError[] {
+  const { bindingConditions: ready = [], bindingFailureConditions: failed = [] } = device;
+  const check = (types: string[], field: string, others: string[], otherField: string): FieldError[] =>
+    types.length === 0 && others.length > 0
+      ? [invalid(`${path}.${field}`, null, `${field} are required to use ${otherField}`)]
+      : listOf(types, `${path}.${field}`, bindingConditionsMax, (type, at) => qualifiedName(at, type), String);
+  return [
+    ...check(ready, 'bindingConditions', failed, 'bindingFailureConditions'),
+    ...check(failed, 'bindingFailureConditions', ready, 'bindingConditions'),
+    ...each(failed, `${path}.bindingFailureConditions`, (type, at) =>
+      ready.includes(type)
+        ? [invalid(at, type, 'bindingFailureConditions must not overlap with bindingConditions')]
+        : [],
+    ),
+  ];
+}
+
 function validateDevice(device: Device, old: Device | undefined, path: string, perDevice: boolean): FieldError[] {
   const { attributes, capacity, taints } = device;
   const errors = dnsLabel(`${path}.name`, device.name ?? '');
@@ -152,6 +174,7 @@ function validateDevice(device: Device, old: Device | undefined, path: string, p
   if (!old || !semanticEqual(old.taints, taints)) {
     errors.push(...listOf(taints, `${path}.taints`, taintsMax, validateTaint));
   }
+  errors.push(...newErrors(validateBindingConditions(device, path), old ? validateBindingConditions(old, path) : []));
   const consume = listOf(
     device.consumesCounters,
     `${path}.consumesCounters`,
