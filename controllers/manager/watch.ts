@@ -51,7 +51,7 @@ export const watch = <T extends KubeObject>(
   },
 });
 
-/** Returns `default/web` for the object `default/web-3`: the key of the StatefulSet or CronJob that may need this name. */
+/** Returns `default/web` for `default/web-3`: the key of the StatefulSet or CronJob that may need this name. */
 export const keyBeforeNumber = (object: KubeObject): string | undefined => /^(.*)-\d+$/.exec(keyOf(object))?.[1];
 
 /** Returns a `when` filter that ignores updates in which the result of `partOf` has not changed. */
