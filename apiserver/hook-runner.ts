@@ -6,7 +6,7 @@ import type { PostStartHook } from './bootstrap/post-start-hook.ts';
 import { EtcdError } from './storage/etcd-client.ts';
 
 const retryDelayMs = 100;
-const fullStoreDelayMs = 5_000;
+const alarmDelayMs = 5_000;
 const recheckMs = 10_000;
 
 /**
@@ -61,11 +61,11 @@ export class HookRunner {
         return;
       } catch (error) {
         if (signal.aborted) return;
-        if (error instanceof EtcdError && error.kind === 'no-space') {
-          // The store is full, and clients can free space only by deleting objects through this server.
+        if (error instanceof EtcdError && (error.kind === 'no-space' || error.kind === 'corrupt')) {
+          // The store has an alarm, and its repair needs a running server: to delete objects, or to replace a replica.
           // So report ready, and retry the hook later.
           this.#done.add(hook.name);
-          sleep(fullStoreDelayMs, systemClock, signal).then(
+          sleep(alarmDelayMs, systemClock, signal).then(
             () => this.#run(hook, store),
             () => {},
           );

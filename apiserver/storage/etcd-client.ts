@@ -152,6 +152,8 @@ export type EtcdErrorKind =
   | 'unknown-outcome'
   | 'lease-not-found'
   | 'no-space'
+  /** the store has the alarm CORRUPT, and refuses all writes */
+  | 'corrupt'
   | 'too-large'
   /** our etcd user lacks a permission */
   | 'denied'

@@ -49,6 +49,7 @@ const kinds: readonly (readonly [RegExp, EtcdErrorKind])[] = [
   [/future revision/, 'future-revision'],
   [/requested lease not found/, 'lease-not-found'],
   [/database space exceeded/, 'no-space'],
+  [/corrupt cluster/, 'corrupt'],
   [/request is too large|received message larger than max/i, 'too-large'],
   [/permission denied/, 'denied'],
 ];

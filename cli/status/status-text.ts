@@ -1,3 +1,4 @@
+import { corruptStoreAdvice, corruptStoreText, isCorruptStore } from '../../client/store-alarms.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
@@ -153,6 +154,7 @@ export function statusText(status: ClusterStatus): string {
       residentBytes === 0 ? '-' : mebibytes(residentBytes),
     ]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
+  const alarms = new Set(status.replicas.flatMap(({ problems }) => problems.filter(isCorruptStore)));
   const change = status.lastLeaderChange;
   const leaders = Object.entries(status.leaders ?? {}).map(([name, holder]) => `  ${name}: ${holder || 'none'}`);
   return [
@@ -164,6 +166,7 @@ export function statusText(status: ClusterStatus): string {
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
     ...damageLines(status.replicas),
+    ...[...alarms].map((alarm) => pc.red(`  CORRUPT: ${corruptStoreText}. ${corruptStoreAdvice(alarm)}`)),
     '',
     ...nodeLines,
     ...nodeNotes(status.nodes.map(({ name, runtimeNote }) => ({ name, note: runtimeNote }))).map((line) =>

@@ -1,7 +1,8 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
+import type { AlarmMember, Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { alarmAction } from '../../store/etcd/state-machine/alarms.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError } from '../../base/user-error.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
@@ -83,6 +84,16 @@ export class StoreAdmin {
     } catch (error) {
       if ((await this.list()).some((member) => member.ID === ID)) throw error;
     }
+  }
+
+  /** Clears the alarms of removed members. CORRUPT would otherwise outlast the member whose data differed. */
+  async disarmFormerMembers(): Promise<void> {
+    const { alarms } = await this.call<{ alarms: AlarmMember[] }>('Maintenance/Alarm', { action: alarmAction.get });
+    if (alarms.length === 0) return;
+    const members = await this.list();
+    // the member ID 0 means that no majority agrees on the data
+    for (const alarm of alarms.filter(({ memberID }) => memberID !== 0n && !members.some(({ ID }) => ID === memberID)))
+      await this.call('Maintenance/Alarm', { action: alarmAction.deactivate, ...alarm });
   }
 
   /** Promotes a learner when it has caught up. */

@@ -1,4 +1,4 @@
-import { fullStoreAdvice, fullStoreText } from '../../client/full-store.ts';
+import { fullStoreAdvice, fullStoreText } from '../../client/store-alarms.ts';
 
 const status = 'See `kuorum status`';
 

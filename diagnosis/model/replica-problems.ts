@@ -1,4 +1,11 @@
-import { fullStoreAdvice, fullStoreText, isFullStore } from '../../client/full-store.ts';
+import {
+  corruptStoreAdvice,
+  corruptStoreText,
+  fullStoreAdvice,
+  fullStoreText,
+  isCorruptStore,
+  isFullStore,
+} from '../../client/store-alarms.ts';
 import { bad, unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
@@ -11,6 +18,8 @@ import type { HaltedNodes, ReplicaView, Stall } from './replicas.ts';
 export const replicaKind = 'replicas';
 
 const fullCause = bad('is full', `NOSPACE: ${fullStoreText}.`, `${fullStoreAdvice}.`);
+const corruptCause = (alarm: string): Cause =>
+  bad('refuses writes', `CORRUPT: ${corruptStoreText}.`, `${corruptStoreAdvice(alarm)}.`);
 
 function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {
   const why = notes.join('; ');
@@ -59,6 +68,8 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
     const cause = causeOf(replica);
     if (cause === undefined) return [];
     if (replica.notes.some(isFullStore)) return [problemOf(replicaKind, replica.name, fullCause)];
+    const alarm = replica.notes.find(isCorruptStore);
+    if (alarm !== undefined) return [problemOf(replicaKind, replica.name, corruptCause(alarm))];
     const why = `${cause.why} ${outlook(replicas)}`.trim();
     return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });

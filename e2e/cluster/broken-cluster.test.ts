@@ -2,6 +2,9 @@ import { existsSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
+import { StoreAdmin } from '../../cluster/members/store-admin.ts';
+import { loadState } from '../../cluster/state/layout/state.ts';
+import { alarmAction, alarmKind } from '../../store/etcd/state-machine/alarms.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
 import { converged, faultLeader } from '../testing/outage.ts';
@@ -92,6 +95,18 @@ void t.test('`up` heals a damaged replica, and both `status` and an Event report
   t.match(await cluster.run('status'), told);
   t.match(await cluster.kubectl(['get', 'events', '--field-selector', 'reason=ReplicaHealed']), told);
   await cluster.until('the replicas have converged', converged);
+});
+
+void t.test('`status`, `doctor` and `why` name the cure for the alarm CORRUPT, and it works', async (t) => {
+  const admin = new StoreAdmin(loadState(cluster.dataDir));
+  const { ID } = (await admin.list()).find(({ name }) => name === 'replica-3')!;
+  await admin.call('Maintenance/Alarm', { action: alarmAction.activate, memberID: ID, alarm: alarmKind.corrupt });
+  for (const command of ['status', 'doctor', 'why'])
+    t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-3`/, command);
+  await cluster.run('stop', 'replica-1');
+  await cluster.run('start', 'replica-1');
+  await cluster.run('replace', 'replica-3');
+  t.match(await cluster.kubectl(['create', 'configmap', 'after-alarm']), /created/);
 });
 
 void t.test('without healing, a replica that cannot start does not stop the others', async (t) => {

@@ -181,6 +181,12 @@ function healingOf(layout: Layout, replica: string): HealingStatus | null {
   return systemClock.nowMs() - Date.parse(healing.at) < healedShownMs ? { ...healing, oldData: null } : null;
 }
 
+/** Adds the name of the member that an alarm CORRUPT refers to by its decimal ID. */
+function withReplicaName(error: string, { members }: MemberDescription): string {
+  const named = members.find(({ id }) => error === `memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`);
+  return named === undefined ? error : `${error} (${named.name})`;
+}
+
 export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
@@ -195,7 +201,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     if (description instanceof Error) problems.push(`store member: ${description.message}`);
     else if (description !== undefined) {
       member = description;
-      problems.push(...description.errors);
+      problems.push(...description.errors.map((error) => withReplicaName(error, description)));
     }
     if (apiProblem !== undefined) problems.push(apiProblem);
   }

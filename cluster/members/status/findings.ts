@@ -1,3 +1,11 @@
+import {
+  corruptStoreAdvice,
+  corruptStoreText,
+  fullStoreAdvice,
+  fullStoreText,
+  isCorruptStore,
+  isFullStore,
+} from '../../../client/store-alarms.ts';
 import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
@@ -14,7 +22,6 @@ import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
-import { fullStoreAdvice, fullStoreText, isFullStore } from '../../../client/full-store.ts';
 import { missingMajority } from '../majority.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
@@ -145,8 +152,10 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     findings.push(...outageOf(layout, replicas));
     if (replicas.some(({ problems }) => problems.some(isFullStore)))
       findings.push(fault('data', fullStoreText, fullStoreAdvice));
+    for (const alarm of new Set(replicas.flatMap(({ problems }) => problems.filter(isCorruptStore))))
+      findings.push(fault('data', corruptStoreText, corruptStoreAdvice(alarm)));
     for (const { name, problems } of replicas)
-      for (const problem of problems.filter((each) => !isFullStore(each)))
+      for (const problem of problems.filter((each) => !isFullStore(each) && !isCorruptStore(each)))
         findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
   }
   return findings.length > 0

@@ -1,8 +1,8 @@
+import { corruptStoreText, fullStoreAdvice, fullStoreText } from '../../../client/store-alarms.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { ifFound, isRefusedWrite, isWebhookDown, messageOf } from '../../../client/api-errors.ts';
-import { fullStoreAdvice, fullStoreText } from '../../../client/full-store.ts';
 import { namespaces, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { linkName } from '../../state/config/machine-table.ts';
@@ -19,7 +19,7 @@ const checksPerWrite = 50;
 /** A webhook may run in a pod that is still starting, so it may be down for about 30 s. */
 const checksForWebhook = 300;
 
-/** A full store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
+/** The store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
 export class BlockedNodeError extends UserError {}
 
 /** Repeats a kubelet's first write as a dry run. */
@@ -31,13 +31,15 @@ async function tryNodeWrite(client: KubeClient, name: string): Promise<void> {
 
 /** Throws if waiting cannot make the node ready. */
 async function refuseBlocked(client: KubeClient, node: string, checks: number): Promise<void> {
-  // the namespace exists, but a full store refuses the write before it notices that
+  // the namespace exists, but a store with an alarm refuses the write before it notices that
   const answer = await client
     .resource(namespaces)
     .create({ metadata: { name: 'default' } })
     .catch(messageOf);
   if (typeof answer === 'string' && answer.includes('database space exceeded'))
     throw new BlockedNodeError(`${node} cannot start, because ${fullStoreText}\n    ${fullStoreAdvice}`);
+  if (typeof answer === 'string' && answer.includes('corrupt cluster'))
+    throw new BlockedNodeError(`${node} cannot start, because ${corruptStoreText}. See \`kuorum status\``);
   await tryNodeWrite(client, node).catch((error: unknown) => {
     if (!isRefusedWrite(error) || (isWebhookDown(error) && checks < checksForWebhook)) return;
     throw new BlockedNodeError(

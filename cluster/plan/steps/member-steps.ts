@@ -184,6 +184,7 @@ export const remove: StepKind<Removal> = {
       await admin.remove(member.ID, place);
       options.detail?.(`member ${hexId(member.ID)} removed`);
     }
+    await admin.disarmFormerMembers();
     if (data === 'elsewhere') return;
     // move the damaged data aside before stopping the replica, because stopping clears the record of the damage
     const kept = damage === undefined ? undefined : (keepDamagedData(layout, place) ?? null);
