@@ -12,6 +12,7 @@ import type { Aggregator } from './aggregation/aggregator.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import type { Log } from '../base/log.ts';
 import { statusErrorOf } from './request/error-status.ts';
+import { isLongRunning } from './request/long-running.ts';
 import type { RequestContext } from './request/request-context.ts';
 import type { HttpReply } from './transport/http-reply.ts';
 import { dispatcher, catchUp } from './dispatch.ts';
@@ -50,7 +51,9 @@ export interface Routing {
 function refuse(ctx: RequestContext, error: unknown, log: Log): void {
   const status = statusErrorOf(error);
   if (status.reason === 'InternalError') {
-    log.error({ err: error, verb: ctx.info.verb, path: ctx.info.path, requestId: ctx.requestId }, 'request failed');
+    // a client ends a log or a proxied stream by disconnecting, which aborts our call to the other server
+    const level = isLongRunning(ctx.info) && ctx.signal.aborted ? 'debug' : 'error';
+    log[level]({ err: error, verb: ctx.info.verb, path: ctx.info.path, requestId: ctx.requestId }, 'request failed');
   }
   if (ctx.reply.sent) return;
   try {

@@ -44,6 +44,8 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly tls: ServingTls;
   /** the front proxy's client certificate, so that extension API servers trust the user headers of proxied requests */
   readonly proxyClient?: ClientPem;
+  /** true to pass redirects of extension API servers to clients; by default clients get 502 */
+  readonly forwardsAggregatedRedirects?: boolean;
   /** one CIDR, or one for each IP family, separated by a comma; default 10.96.0.0/16 */
   readonly serviceClusterIpRange?: string;
   /** the cluster's range of pod addresses; by default the server uses each Node's `spec.podCIDRs` */

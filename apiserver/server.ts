@@ -201,7 +201,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const objects = new InternalObjectStore(() => services, catalog);
   const fairness = createFairness(options.limits, storages, log);
   const enables = enablement(options);
-  const parts = { storages, objects, egress, catalog, identity: options.proxyClient, log };
+  const parts = { storages, objects, egress, catalog, options, log };
   const aggregator = createAggregator({ ...parts, local: onlyEnabled(() => catalog.served, enables) });
   await nextTurn(); // yield, so that a store member on this event loop can send heartbeats
   const auth = createAuthFor({ ...options, egress }, objects, catalog, storages, fairness, log);

@@ -45,6 +45,7 @@ export interface AggregatorOptions {
   /** deletes the APIService of an API that this server no longer has */
   readonly remove: (name: string) => Promise<void>;
   readonly identity: ClientPem | undefined;
+  readonly forwardsRedirects: boolean;
   /** the API resources that this server serves itself */
   readonly local: () => readonly ResourceInfo[];
   /** resolves with false while `local()` may still lack some of this server's resources */
@@ -69,11 +70,11 @@ export class Aggregator {
   #running: Promise<void> | undefined;
 
   constructor(options: AggregatorOptions) {
-    const { store, egress, log, services, identity } = options;
+    const { store, egress, log, services, identity, forwardsRedirects } = options;
     this.#options = options;
     this.#remotes = new RemoteServices(services);
     this.#connections = new RemoteConnections(identity, egress);
-    this.#proxy = new ApiProxy({ connections: this.#connections, store, egress, log });
+    this.#proxy = new ApiProxy({ connections: this.#connections, store, egress, forwardsRedirects, log });
   }
 
   /** The resources of all available extension API servers. Returns the same array until something changes. */

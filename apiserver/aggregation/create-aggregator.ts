@@ -18,12 +18,12 @@ export interface AggregationParts {
   readonly egress: Egress;
   readonly catalog: ResourceCatalog;
   readonly local: () => readonly ResourceInfo[];
-  readonly identity: ClientPem | undefined;
+  readonly options: { readonly proxyClient?: ClientPem; readonly forwardsAggregatedRedirects?: boolean };
   readonly log: Log;
 }
 
 export function createAggregator(parts: AggregationParts): Aggregator {
-  const { storages, objects, egress, catalog, local, identity, log } = parts;
+  const { storages, objects, egress, catalog, local, options, log } = parts;
   const { prefix, store } = storages.of(apiService);
   const ofServices = storages.of(service).store.cache;
   const ofSlices = storages.of(endpointSlice).store.cache;
@@ -47,7 +47,8 @@ export function createAggregator(parts: AggregationParts): Aggregator {
         if (error !== gone) throw error;
       });
     },
-    identity,
+    identity: options.proxyClient,
+    forwardsRedirects: options.forwardsAggregatedRedirects ?? false,
     local,
     isLocalKnown: () => catalog.synced(),
     clock: systemClock,

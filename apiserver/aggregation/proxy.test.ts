@@ -1,7 +1,7 @@
 import { validateHeaderName } from 'node:http';
 import t from 'tap';
 import { fakeContext } from '../testing/fake-context.ts';
-import { forwardResponse, requestHeaders } from './proxy.ts';
+import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
 import { userHeaders } from './remote-connections.ts';
 
 void t.test('requestHeaders drops hop-by-hop, credential and identity headers, and forwards the rest', (t) => {

@@ -1,59 +1,27 @@
+import { splitUri } from '../../base/http/split-uri.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Log } from '../../base/log.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { copyBody } from '../request/reply.ts';
-import { headerText } from '../request/warning-headers.ts';
+import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
 import { passUpgrade } from '../streams/pass-upgrade.ts';
 import { requestTimeoutMsDefault } from '../request/request-deadline.ts';
 import { userHeaders, type RemoteConnections } from './remote-connections.ts';
 import type { RemoteService } from './remote-services.ts';
 import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
-/** Headers that we do not forward, because they are hop-by-hop, or because we set them ourselves. */
-const ownHeaders: ReadonlySet<string> = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-connection',
-  'proxy-authenticate',
-  'proxy-authorization',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-  'host',
-  'content-length',
-  'authorization',
-  'expect',
-]);
 /** the timeout for the response to an upgrade request */
 const answerTimeoutMs = 30_000;
-
-/** Returns the headers to forward. It drops those that the client could use to impersonate another user. */
-export function requestHeaders(ctx: RequestContext): Record<string, string | string[]> {
-  const headers: Record<string, string | string[]> = {};
-  const ofConnection = (ctx.headers.connection ?? '').toLowerCase().split(/[\s,]+/);
-  for (const [name, value] of Object.entries(ctx.headers)) {
-    const isOurs =
-      ownHeaders.has(name) || ofConnection.includes(name) || name.startsWith(':') || name.startsWith('x-remote-');
-    if (value !== undefined && !isOurs && !name.startsWith('impersonate-')) headers[name] = value;
-  }
-  return { ...headers, ...addedHeaders(ctx) };
-}
-
-/** Headers that this server adds to a forwarded request. */
-function addedHeaders(ctx: RequestContext): Record<string, string> {
-  const before = ctx.headers['x-forwarded-for'];
-  const from = ctx.remoteAddress.replace(/^::ffff:/, '');
-  const forwardedFor = before === undefined ? from : `${[before].flat().join(', ')}, ${from}`;
-  return { 'x-forwarded-for': forwardedFor, 'audit-id': ctx.requestId };
-}
+/** The text is copied from kube-apiserver. */
+const redirectRefused = 'the backend attempted to redirect this request, which is not permitted';
 
 export interface ApiProxyOptions {
   readonly connections: RemoteConnections;
   readonly store: ObjectStore;
   readonly egress: Egress;
+  /** true to pass redirects to the client, which may follow them to any address with its credentials */
+  readonly forwardsRedirects: boolean;
   readonly log: Log;
 }
 
@@ -71,32 +39,36 @@ export class ApiProxy {
   }
 
   async handle(ctx: RequestContext, service: RemoteService): Promise<void> {
-    const { connections, store, egress, log } = this.#options;
+    const { connections, store, egress, forwardsRedirects, log } = this.#options;
     if (!service.available || ctx.user === undefined) {
       unavailable(ctx, 'service unavailable');
       return;
     }
     try {
       const host = await endpointOf(store, egress, service);
-      const url = `https://${host}${ctx.uri ?? ctx.info.path}`;
+      const uri = ctx.uri ?? ctx.info.path;
+      const url = `https://${host}${uri}`;
       if (ctx.upgrade !== undefined) {
         const target = { url: new URL(url), tls: connections.tlsFor(service), timeoutMs: answerTimeoutMs };
-        await passUpgrade(
-          ctx,
-          egress,
-          { ...target, signal: ctx.signal },
-          { ...addedHeaders(ctx), ...userHeaders(ctx.user) },
-        );
+        await passUpgrade(ctx, egress, { ...target, signal: ctx.signal }, userHeaders(ctx.user));
         return;
       }
-      const answer = await connections.ask(service, url, {
+      const forwarded = {
+        'x-forwarded-host': host,
+        'x-forwarded-proto': 'https',
+        'x-forwarded-uri': splitUri(uri).path,
+      };
+      const { statusCode, headers, body } = await connections.ask(service, url, {
         method: ctx.method,
         body: ctx.body.length > 0 ? ctx.body : null,
-        headers: { ...requestHeaders(ctx), ...userHeaders(ctx.user) },
+        headers: { ...requestHeaders(ctx), ...forwarded, ...userHeaders(ctx.user) },
         signal: ctx.signal,
         timeoutMs: requestTimeoutMsDefault,
       });
-      await forwardResponse(ctx, answer.statusCode, answer.headers, answer.body);
+      if (!forwardsRedirects && statusCode >= 300 && statusCode < 400 && headers['location']) {
+        void body.dump();
+        ctx.reply.send(502, 'text/plain; charset=utf-8', redirectRefused);
+      } else await forwardResponse(ctx, statusCode, headers, body);
     } catch (error) {
       if (ctx.signal.aborted) return;
       const why = messageOf(error);
@@ -104,31 +76,4 @@ export class ApiProxy {
       if (!ctx.reply.sent) unavailable(ctx, error instanceof NoEndpoint ? 'service unavailable' : why);
     }
   }
-}
-
-type Body = AsyncIterable<Uint8Array>;
-
-/** Streams the other server's response. */
-export async function forwardResponse(
-  ctx: RequestContext,
-  code: number,
-  headers: Record<string, string | string[] | undefined>,
-  body: Body,
-): Promise<void> {
-  let contentType = 'application/octet-stream';
-  for (const [name, value] of Object.entries(headers)) {
-    if (value === undefined || ownHeaders.has(name) || name === 'audit-id') continue;
-    if (name === 'content-type') contentType = [value].flat().join(', ');
-    // Set-Cookie headers cannot be joined with commas, because their values may contain commas
-    else ctx.reply.header(name, name === 'set-cookie' ? value : [value].flat().join(', '));
-  }
-  // Node.js refuses status codes outside this range
-  const stream = ctx.reply.stream(code >= 200 && code <= 599 ? code : 502, headerText(contentType));
-  try {
-    await copyBody(body, stream);
-  } catch (error) {
-    ctx.reply.cut(); // otherwise the client would wait forever, and a watch would never reconnect
-    throw error;
-  }
-  stream.end();
 }

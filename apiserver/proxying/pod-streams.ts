@@ -117,7 +117,8 @@ export const podPortForward: VerbHandler = async (request) => {
     .getAll('ports')
     .flatMap((each) => each.split(','))
     .filter(Boolean);
-  if (!asked.every((port) => /^\d+$/.test(port))) throw newBadRequest('ports must be numbers');
+  if (!asked.every((port) => /^\d+$/.test(port) && Number(port) <= 65_535))
+    throw newBadRequest('ports must be numbers up to 65535');
   const options = await admitConnect(request, 'PodPortForwardOptions', { ports: asked.map(Number) });
   const pod = await podOf(request);
   const ports = options.ports.join(',');

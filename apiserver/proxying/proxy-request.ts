@@ -3,7 +3,7 @@ import { newMethodNotAllowed, newServiceUnavailable } from '../../api/meta/statu
 import { usageSelection } from '../../api/pods/usage-ranges.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { splitUri } from '../../base/http/split-uri.ts';
-import { forwardResponse, requestHeaders } from '../aggregation/proxy.ts';
+import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';
 import { kubeletsOf } from './pod-log.ts';
@@ -75,14 +75,12 @@ const proxied =
     const target = await targetOf(request);
     const url = `${target.scheme}://${target.authority}${rest}${search}`;
     const kubelets = kubeletsOf(request);
+    // a kubelet keeps its own name, because Node.js and undici verify its certificate against the Host header
+    const host: Record<string, string> = target.isKubelet || !ctx.headers.host ? {} : { host: ctx.headers.host };
     if (ctx.upgrade !== undefined) {
       const tls = target.isKubelet ? kubelets.tls() : { rejectUnauthorized: false };
-      await passUpgrade(ctx, services.egress, {
-        url: new URL(url),
-        tls,
-        timeoutMs: answerTimeoutMs,
-        signal: ctx.signal,
-      });
+      const backend = { url: new URL(url), tls, timeoutMs: answerTimeoutMs, signal: ctx.signal };
+      await passUpgrade(ctx, services.egress, backend, host);
       return;
     }
     if (rest === '' && (ctx.method === 'GET' || ctx.method === 'HEAD')) {
@@ -94,7 +92,7 @@ const proxied =
       .pass(target.isKubelet, url, {
         method: ctx.method,
         body: ctx.body.length > 0 ? ctx.body : null,
-        headers: { ...requestHeaders(ctx), 'x-forwarded-uri': `${prefix}${rest}` },
+        headers: { ...requestHeaders(ctx), ...host, 'x-forwarded-uri': `${prefix}${rest}` },
         signal: ctx.signal,
       })
       .catch((error: unknown) => {

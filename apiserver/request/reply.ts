@@ -16,13 +16,14 @@ export interface Reply {
   readonly sent: boolean;
   /** the HTTP status after sending; 0 before */
   readonly code: number;
-  /** sets a response header; names must be lower case */
+  /** sets a response header; the name must be lower case, and the value has one character for each byte */
   header(name: string, value: string | readonly string[]): void;
   /** adds a `Warning: 299 - "text"` header (each text once) */
   warn(text: string): void;
   /** Sends a body, compressed if it is large and the client accepts that. Do not modify its buffers afterwards. */
   send(code: number, contentType: string, body: string | Uint8Array | readonly Uint8Array[]): void;
   json(code: number, value: unknown): void;
+  /** an empty `contentType` sends no such header */
   stream(code: number, contentType: string): ReplyStream;
   /** true if the client accepts gzip; a handler that streams its body must compress it itself */
   readonly takesGzip?: boolean;

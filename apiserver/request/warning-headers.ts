@@ -6,7 +6,7 @@ const totalLengthMax = 4 * 1024;
  * Converts any string to a valid header value for Node: one line, with each UTF-8 byte as a latin1 character.
  * An invalid value would make Node throw while it sends the response, after the request has taken effect.
  */
-export const headerText = (text: string): string =>
+const headerText = (text: string): string =>
   /^[\x20-\x7e]*$/.test(text) ? text : Buffer.from(text.replaceAll(/\p{Cc}+/gu, ' '), 'utf8').toString('latin1');
 
 function header(text: string): string {

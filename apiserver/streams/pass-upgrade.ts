@@ -1,10 +1,9 @@
-import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
+import { newBadRequest, newInternalError, StatusError } from '../../api/meta/status.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { joinStreams, upgradeHead, upgradeHeaders, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
 import type { Egress } from '../egress/egress.ts';
-import { copyBody } from '../request/reply.ts';
-import { headerText } from '../request/warning-headers.ts';
 import type { RequestContext } from '../request/request-context.ts';
+import { addedHeaders, forwardResponse } from './forwarding.ts';
 
 /** Returns the client's raw headers, except those that this server has removed from the parsed `headers`. */
 function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string, string[]> {
@@ -24,17 +23,16 @@ export async function passUpgrade(
   more: UpgradeRequest['headers'] = {},
 ): Promise<void> {
   if (ctx.upgrade === undefined) throw newBadRequest('Upgrade request required');
-  const headers = { ...headersOf(ctx), ...more };
+  const headers = { ...headersOf(ctx), ...addedHeaders(ctx), ...more };
   const answer = await egress.dialUpgrade({ ...target, method: ctx.method, headers }).catch((error: unknown) => {
     throw newInternalError(`error dialing backend: ${messageOf(error)}`);
   });
   if (answer.kind === 'answered') {
-    const code = answer.code >= 200 && answer.code <= 599 ? answer.code : 502;
-    const stream = ctx.reply.stream(code, headerText(answer.headers['content-type'] ?? 'text/plain; charset=utf-8'));
-    await copyBody(answer.body, stream).then(
-      () => stream.end(),
-      () => ctx.reply.cut(),
-    );
+    if (answer.code < 400) {
+      answer.body.destroy();
+      throw new StatusError(500, '', `invalid upgrade response: status code ${answer.code}`);
+    }
+    await forwardResponse(ctx, answer.code, answer.headers, answer.body).catch(() => ctx.reply.cut());
     return;
   }
   const { socket, head } = ctx.upgrade.take();

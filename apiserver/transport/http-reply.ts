@@ -4,11 +4,14 @@ import type { Reply, ReplyStream } from '../request/reply.ts';
 import type { Outlet } from './outlet.ts';
 import type { RequestEnd } from './request-end.ts';
 import type { OpenAnswer, SlowReaders } from './slow-readers.ts';
-import { headerText, warningHeaders } from '../request/warning-headers.ts';
+import { warningHeaders } from '../request/warning-headers.ts';
 
 /** smaller responses are not compressed, as in kube-apiserver */
 const compressedBytesMin = 128 * 1024;
 const warningsMax = 256;
+
+/** Replaces the characters that a header cannot contain, because Node.js would throw while it sends the response. */
+const headerValue = (bytes: string): string => bytes.replaceAll(/[^\t\x20-\x7e\x80-\xff]+/g, ' ');
 
 export interface HttpReplyOptions {
   readonly outlet: Outlet;
@@ -75,7 +78,7 @@ export class HttpReply implements Reply, OpenAnswer {
   }
 
   header(name: string, value: string | readonly string[]): void {
-    this.#headers[name] = typeof value === 'string' ? headerText(value) : value.map((each) => headerText(each));
+    this.#headers[name] = typeof value === 'string' ? headerValue(value) : value.map(headerValue);
   }
 
   warn(text: string): void {
@@ -93,7 +96,8 @@ export class HttpReply implements Reply, OpenAnswer {
     if (this.#outlet.isClosed) return false;
     if (this.#warnings !== undefined) this.#headers['warning'] = warningHeaders(this.#warnings);
     this.#options.slowReaders.add(this);
-    const headers = { 'cache-control': 'no-cache, private', 'content-type': contentType, ...this.#headers };
+    // an empty list sends no header
+    const headers = { 'cache-control': 'no-cache, private', 'content-type': contentType || [], ...this.#headers };
     this.#outlet.writeHead(code, headers);
     return true;
   }

@@ -57,6 +57,8 @@ export class Http1Requests {
     });
     app.removeAllContentTypeParsers();
     app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+    // a proxy passes on the body of any request
+    for (const method of ['GET', 'HEAD']) app.addHttpMethod(method, { hasBody: true, overrideExisting: true });
     app.addHook('onRequest', (request, reply, done) => void this.#admit(request, reply, done));
     app.setErrorHandler((error, request, reply) => this.#refuse(request, reply, error));
     app.all('*', (request, reply) => this.#answer(request, reply));
@@ -121,10 +123,10 @@ export class Http1Requests {
   /** Decides whether to read the request's body, or to answer without it. */
   async #admit(request: FastifyRequest, reply: FastifyReply, readBody: () => void): Promise<void> {
     const arrival = this.#arrivalOf(request, reply);
-    if (this.#intake.hasNoCredentials(arrival)) this.#answer(request, reply);
-    else if (arrival.bodyBytes === 0) readBody();
+    if (this.#intake.hasNoCredentials(arrival) || arrival.bodyBytes === 0) this.#answer(request, reply);
     else {
       const { raw } = request;
+      request.headers = { 'content-type': undefined }; // hides the header from fastify only: our handlers judge it
       const cancel = systemClock.after(this.#options.bodyTimeoutMs, () => raw.socket.destroy());
       raw.once('end', cancel);
       arrival.outlet.onceOver(cancel);

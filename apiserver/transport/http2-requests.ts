@@ -158,9 +158,9 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       outlet: stream,
       bodyBytes,
     };
-    const shouldReadBody =
-      !endStream && method !== 'GET' && method !== 'HEAD' && !this.#intake.hasNoCredentials(stream.arrival);
-    if (shouldReadBody) this.#beginBody(stream);
+    // a client may leave the stream of a read open, so wait only for an announced body, or one that a pod may need
+    const isBodiless = (method === 'GET' || method === 'HEAD') && !bodyBytes && parsed.info.subresource !== 'proxy';
+    if (!endStream && !isBodiless && !this.#intake.hasNoCredentials(stream.arrival)) this.#beginBody(stream);
     else this.#answer(stream);
   }
   #beginBody(stream: RequestStream): void {

@@ -65,9 +65,7 @@ export class Intake {
    */
   mayHaveBody(arrival: IncomingRequest): true | Promise<boolean> {
     const { knows } = this.#options;
-    const { bodyBytes = Infinity, socket, headers, method } = arrival;
-    // default to JSON, because `kubectl create --raw` sends no content type. A PATCH gets no default
-    if (method !== 'PATCH') headers['content-type'] ??= 'application/json';
+    const { bodyBytes = Infinity, socket } = arrival;
     const isKnown = knows === undefined || this.#certificateOf(socket).clientCertificate !== undefined;
     if (isKnown || bodyBytes <= unknownBodyBytesMax) return true;
     const ctx = this.#contextOf(arrival, noBody);

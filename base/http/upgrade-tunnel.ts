@@ -79,10 +79,10 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
 }
 
 /** Returns the status line and headers that forward the server's 101 response to the client. */
-export function upgradeHead({ rawHeaders }: IncomingMessage): string {
+export function upgradeHead({ rawHeaders }: IncomingMessage): Buffer {
   const lines: string[] = [];
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}\r\n`);
-  return `HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`;
+  return Buffer.from(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`, 'latin1');
 }
 
 /**

@@ -193,6 +193,7 @@ const authentication: readonly TableFlag[] = [
     'client certificate that this server presents to extension API servers, so that they trust its user headers',
   ),
   file('proxy-client-key-file', 'private key of that certificate'),
+  toggle('aggregator-reject-forwarding-redirect', 'answer 502 if an extension API server redirects a request', true),
   file('token-auth-file', 'CSV file of static tokens: token,user,uid,"group,..."'),
   list('service-account-key-file', 'public keys that verify service account tokens; may be repeated'),
   file('service-account-signing-key-file', 'private key that signs service account tokens'),

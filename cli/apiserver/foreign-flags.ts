@@ -36,11 +36,6 @@ const accepted: readonly ForeignFlag[] = [
     'enable-aggregator-routing',
     'the server always connects to the endpoints of extension API servers',
   ),
-  ...named(
-    'boolean',
-    'aggregator-reject-forwarding-redirect',
-    'the server passes redirects of extension API servers to the client',
-  ),
   ...named('boolean', 'enable-garbage-collector', 'the server always supports the finalizers of the garbage collector'),
   ...named('number', 'apiserver-count', 'the servers find each other through leases'),
   ...named('boolean', 'profiling contention-profiling', 'pprof needs Go; use `node --inspect` or `--cpu-prof`'),

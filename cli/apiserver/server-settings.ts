@@ -181,6 +181,7 @@ export function serverSettings(
     audit: auditFrom(values, egress, log),
     egress,
     proxyClient: optionalPair(values, 'proxy-client-cert-file', 'proxy-client-key-file'),
+    forwardsAggregatedRedirects: !values.boolean('aggregator-reject-forwarding-redirect'),
     externalHostname: values.optional('external-hostname'),
     strictTransportSecurity: directivesFrom(values.list('strict-transport-security-directives')),
     kubeletClient: kubeletClientFrom(values),

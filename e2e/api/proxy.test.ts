@@ -50,6 +50,7 @@ async function backend(test: Test): Promise<number> {
     asked.on('data', (chunk: Buffer) => (body += chunk.toString()));
     asked.on('end', () => {
       if (asked.url === '/from') answer.writeHead(302, { location: '/to' }).end();
+      else if (asked.url === '/host') answer.end(asked.headers.host);
       else
         answer.end(
           JSON.stringify({ asked: `${asked.method} ${asked.url}`, body, by: asked.headers.authorization ?? '' }),
@@ -106,6 +107,7 @@ void t.test('proxies forward requests', { skip: address === undefined && 'no add
       body: /"POST \/x","body":"hello"/,
     });
     t.match(await ask('OPTIONS', `${pod}/x`), { code: 200, body: /"OPTIONS \/x"/ });
+    t.equal((await ask('GET', `${pod}/host`)).body, `127.0.0.1:${node.apiPort}`);
     t.match(await ask('GET', `${pod}/from`), { code: 302, location: `${pod}/to` });
     t.match(await ask('GET', `${root}/pods/web:1/proxy/`), { code: 503, body: /error trying to reach service: / });
     t.match(await ask('GET', `${root}/pods/ftp:web:1/proxy/`), {

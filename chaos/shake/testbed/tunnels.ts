@@ -45,7 +45,7 @@ export class Tunnels {
       other.body.pipe(socket);
       return;
     }
-    socket.write(Buffer.concat([Buffer.from(upgradeHead(other.answer)), other.head]));
+    socket.write(Buffer.concat([upgradeHead(other.answer), other.head]));
     other.socket.write(head);
     await joinStreams(socket, other.socket);
   }
