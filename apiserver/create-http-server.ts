@@ -20,6 +20,7 @@ import { requestDeadline } from './request/request-deadline.ts';
 import { componentStatuses } from './health/component-statuses.ts';
 import { systemClock, sleep } from '../base/clock.ts';
 import { discoveryRoutes } from './discovery/discovery-routes.ts';
+import type { Served } from './discovery/resource-lists.ts';
 import { openApiRoutes } from './openapi/openapi-routes.ts';
 import { healthRoutes } from './health/health-routes.ts';
 import { versionRoutes } from './discovery/version.ts';
@@ -28,6 +29,8 @@ import { HttpServer } from './transport/http-server.ts';
 import { createMetricsApi } from './usage/create-metrics-api.ts';
 import { metricsGroup } from './usage/metrics-resources.ts';
 import { isKnown } from './authentication/authentication-stage.ts';
+
+const none: Served = [];
 
 /** The dependencies of the request handler. */
 export interface Routing {
@@ -78,13 +81,8 @@ function createHandler(routing: Routing): (ctx: RequestContext, reply: HttpReply
       isClaimed: () => aggregator.claims(metricsGroup),
       enables,
     });
-  const discovered = memoizedConcat(
-    shown,
-    memoizedConcat(
-      () => measured?.served ?? [],
-      () => aggregator.served,
-    ),
-  );
+  const local = memoizedConcat(shown, () => measured?.served ?? none);
+  const discovered = (): Served => aggregator.discovered(local());
   const dispatch = dispatcher({
     stages: [requestDeadline(routing.requestTimeoutMs), ...auth.stages, gate.stage],
     reviews: auth.reviews,

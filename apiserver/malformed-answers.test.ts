@@ -5,7 +5,7 @@ import { silentLog } from '../base/log.ts';
 import { TestCa } from '../testing/certificates.ts';
 import { startJsonServer } from '../testing/json-server.ts';
 import { wrongTypeFaults } from '../testing/wrong-types.ts';
-import { resourcesOf } from './aggregation/remote-discovery.ts';
+import { documentUrlOf, resourcesOf } from './aggregation/remote-discovery.ts';
 import type { RemoteService } from './aggregation/remote-services.ts';
 import { IssuerKeys } from './authentication/issuer-keys.ts';
 import { JwtAuthenticator } from './authentication/jwt-authenticator.ts';
@@ -103,5 +103,7 @@ void t.test('in the answers of other servers, a wrong type fails the call and nu
       { name: 'things/scale', kind: 'Scale', group: 'autoscaling', version: 'v1', verbs: ['get'] },
     ];
     t.strictSame(await wrongTypeFaults({ resources }, (answer) => resourcesOf(remote, answer)), []);
+    const paths = { [`apis/${remote.group}/${remote.version}`]: { serverRelativeURL: '/x?hash=AB' } };
+    t.strictSame(await wrongTypeFaults({ paths }, (answer) => documentUrlOf(remote, answer)), []);
   });
 });

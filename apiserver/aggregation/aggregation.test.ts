@@ -76,6 +76,9 @@ async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
         return answer(200, { kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${group}/v1alpha1`, resources });
       }
       if (path === `/openapi/v3/apis/${group}/v1alpha1`) return answer(200, { openapi: '3.0.0' });
+      const serverRelativeURL = `/openapi/v3/apis/${group}/v1alpha1?hash=AB`;
+      if (path === '/openapi/v3') return answer(200, { paths: { [`apis/${group}/v1alpha1`]: { serverRelativeURL } } });
+      if (query === 'redirect') return void response.writeHead(302, { location: '/elsewhere' }).end();
       if (query.includes('watch=')) {
         response.writeHead(200, { 'content-type': 'application/json' });
         response.write(`${json({ type: 'ADDED', object: { kind: 'Flunder' } })}\n`);
@@ -255,6 +258,28 @@ void t.test('the API server aggregates an extension API server', async (t) => {
     t.strictSame((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
   });
 
+  await t.test('a redirect of the extension server does not reach the client', async (t) => {
+    t.equal((await admin.request('GET', `${flunders}?redirect`)).status, 502);
+  });
+
+  await t.test('the APIService takes precedence over a CRD of the same group and version', async (t) => {
+    const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+    const versions = [
+      { name: 'v1alpha1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
+    ];
+    const spec = { group, scope: 'Namespaced', names: { kind: 'Other', plural: 'others' }, versions };
+    await admin.request('POST', crds, { body: { metadata: { name: `others.${group}` }, spec } });
+    await eventually('the CRD is established', async () =>
+      (await admin.request('GET', `${crds}/others.${group}`)).text.includes('InitialNamesAccepted'),
+    );
+    t.equal((await admin.request('GET', flunders)).json['kind'], 'FlunderList');
+    await admin.request('DELETE', `${crds}/others.${group}`);
+    await eventually(
+      'the CRD is gone',
+      async () => (await admin.request('GET', `${crds}/others.${group}`)).status === 404,
+    );
+  });
+
   await t.test('non-ASCII user names reach the extension server', async (t) => {
     const jörg = await server.clientFor('O=system:masters,CN=jörg');
     extension.asked.length = 0;
@@ -344,7 +369,9 @@ void t.test('the API server aggregates an extension API server', async (t) => {
       resources: [{ name: /^flunders$/ }, Object],
     });
     const path = `apis/${group}/v1alpha1`;
-    t.ok(((await admin.request('GET', '/openapi/v3')).json['paths'] as Record<string, unknown>)[path]);
+    t.hasStrict((await admin.request('GET', '/openapi/v3')).json, {
+      paths: { [path]: { serverRelativeURL: `/openapi/v3/${path}?hash=AB` } },
+    });
     t.strictSame((await admin.request('GET', `/openapi/v3/${path}`)).json, { openapi: '3.0.0' });
   });
 

@@ -4,6 +4,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { builtInGroups } from '../../api/kinds/lookup.ts';
 import type { APIService, APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
@@ -14,10 +15,11 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import { EtcdError } from '../storage/etcd-client.ts';
 import { SharedTurns } from '../../base/time/slices.ts';
+import { inDiscoveryOrder } from './discovery-order.ts';
 import { localApiServices, managedLabel } from './local-api-services.ts';
 import { ApiProxy } from './proxy.ts';
 import { RemoteConnections, userHeaders } from './remote-connections.ts';
-import { byPriority, resourcesOf } from './remote-discovery.ts';
+import { documentUrlOf, resourcesOf } from './remote-discovery.ts';
 import { RemoteServices, type RemoteService } from './remote-services.ts';
 import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
@@ -64,8 +66,11 @@ export class Aggregator {
   readonly #connections: RemoteConnections;
   readonly #proxy: ApiProxy;
   readonly #ended = new AbortController();
-  #resources = new Map<string, readonly ResourceInfo[]>();
+  /** the resources of all available extension API servers; the array changes only if they do */
   #served: readonly ResourceInfo[] = [];
+  /** the URL of the OpenAPI v3 document of each available APIService that has one, by its name */
+  #documents = new Map<string, string | undefined>();
+  #discovered: { readonly inputs: readonly unknown[]; readonly resources: readonly ResourceInfo[] } | undefined;
   #localKnown: readonly ResourceInfo[] | undefined;
   #running: Promise<void> | undefined;
 
@@ -77,9 +82,15 @@ export class Aggregator {
     this.#proxy = new ApiProxy({ connections: this.#connections, store, egress, forwardsRedirects, log });
   }
 
-  /** The resources of all available extension API servers. Returns the same array until something changes. */
-  get served(): readonly ResourceInfo[] {
-    return this.#served;
+  /** Merges our resources with those of extension API servers. Returns the same array until something changes. */
+  discovered(local: readonly ResourceInfo[]): readonly ResourceInfo[] {
+    const { services } = this.#options;
+    const inputs = [local, this.#served, services.changes];
+    if (this.#discovered?.inputs.every((input, i) => input === inputs[i])) return this.#discovered.resources;
+    const isRemote = ({ group, version }: ResourceInfo): boolean => this.#find(group, version) !== undefined;
+    const all = [...local.filter((info) => !isRemote(info)), ...this.#served.filter(isRemote)];
+    this.#discovered = { inputs, resources: inDiscoveryOrder(all, services.all()) };
+    return this.#discovered.resources;
   }
 
   /** Returns the extension API server that handles a request; undefined for paths that this server serves itself. */
@@ -88,12 +99,14 @@ export class Aggregator {
     const [root, group = '', version = '', inner = '', last = ''] = info.path.split('/').filter((part) => part !== '');
     if (root === 'apis') return version === '' ? undefined : this.#find(group, version);
     const isDocument = root === 'openapi' && group === 'v3' && version === 'apis';
-    return isDocument ? this.#find(inner, last) : undefined;
+    const remote = isDocument ? this.#find(inner, last) : undefined;
+    return remote && this.#documents.get(remote.name) !== undefined ? remote : undefined;
   }
 
+  /** An APIService takes precedence over a CRD, but not over a built-in API. */
   #find(group: string, version: string): RemoteService | undefined {
     const remote = this.#remotes.find(group, version);
-    if (remote === undefined) return undefined;
+    if (remote === undefined || !builtInGroups.has(group)) return remote;
     const isLocal = this.#options.local().some((info) => info.group === group && info.version === version);
     return isLocal ? undefined : remote;
   }
@@ -164,43 +177,61 @@ export class Aggregator {
   }
 
   async #checkAll(): Promise<void> {
-    const remotes = this.#remotes.all().sort(byPriority);
-    if (remotes.length === 0 && this.#resources.size === 0) return;
-    const found = new Map<string, readonly ResourceInfo[]>();
-    await Promise.all(
+    const remotes = this.#remotes.all();
+    const found = await Promise.all(
       remotes.map(async (remote) => {
-        const outcome = await this.#check(remote);
-        if ('resources' in outcome) found.set(remote.name, outcome.resources);
-        await this.#writeCondition(remote, outcome.condition);
+        const { condition, resources = [] } = await this.#check(remote);
+        await this.#writeCondition(remote, condition);
+        return resources;
       }),
     );
-    const before = JSON.stringify([...this.#resources]);
-    this.#resources = new Map(remotes.map(({ name }) => [name, found.get(name) ?? []]));
-    if (JSON.stringify([...this.#resources]) !== before) this.#served = [...this.#resources.values()].flat();
+    if (JSON.stringify(found.flat()) !== JSON.stringify(this.#served)) this.#served = found.flat();
+    const available = remotes.filter((_, i) => found[i]?.length);
+    const urls = await Promise.all(available.map((remote) => this.#documentUrl(remote)));
+    this.#documents = new Map(available.map(({ name }, i) => [name, urls[i]]));
   }
 
-  async #check(
-    remote: RemoteService,
-  ): Promise<{ condition: APIServiceCondition; resources: ResourceInfo[] } | { condition: APIServiceCondition }> {
-    const { store, egress } = this.#options;
-    const failed = (reason: string, message: string): { condition: APIServiceCondition } => ({
-      condition: { type: 'Available', status: 'False', reason, message },
-    });
-    let url = '';
+  /** Reads the server's OpenAPI index. After a failure, the last known URL stays. */
+  async #documentUrl(remote: RemoteService): Promise<string | undefined> {
+    try {
+      const host = await endpointOf(this.#options.store, this.#options.egress, remote);
+      const { code, text } = await this.#get(remote, `https://${host}/openapi/v3`);
+      if (code === 404) return undefined;
+      if (code === 200) return documentUrlOf(remote, JSON.parse(text));
+    } catch (error) {
+      this.#options.log.debug({ apiService: remote.name, err: error }, 'could not read an OpenAPI index');
+    }
+    return this.#documents.get(remote.name);
+  }
+
+  async #get(remote: RemoteService, url: string): Promise<{ code: number; text: string }> {
     const { controller, unlink } = linkedAbort([timeoutSignal(requestTimeoutMs), this.#ended.signal]);
     try {
-      const host = await endpointOf(store, egress, remote);
-      url = `https://${host}/apis/${remote.group}/${remote.version}`;
-      const answer = await this.#connections.ask(remote, url, {
+      const { statusCode, body } = await this.#connections.ask(remote, url, {
         method: 'GET',
         body: null,
         headers: { accept: 'application/json', ...userHeaders(ownUser) },
         signal: controller.signal,
         timeoutMs: requestTimeoutMs,
       });
-      const text = (await readAtMost(answer.body, answerBytesMax, tooLong)).toString();
-      if (answer.statusCode < 200 || answer.statusCode >= 300) {
-        const why = `failing or missing response from ${url}: bad status from ${url}: ${answer.statusCode}`;
+      return { code: statusCode, text: (await readAtMost(body, answerBytesMax, tooLong)).toString() };
+    } finally {
+      unlink();
+    }
+  }
+
+  async #check(remote: RemoteService): Promise<{ condition: APIServiceCondition; resources?: ResourceInfo[] }> {
+    const { store, egress } = this.#options;
+    const failed = (reason: string, message: string): { condition: APIServiceCondition } => ({
+      condition: { type: 'Available', status: 'False', reason, message },
+    });
+    let url = '';
+    try {
+      const host = await endpointOf(store, egress, remote);
+      url = `https://${host}/apis/${remote.group}/${remote.version}`;
+      const { code, text } = await this.#get(remote, url);
+      if (code < 200 || code >= 300) {
+        const why = `failing or missing response from ${url}: bad status from ${url}: ${code}`;
         return failed('FailedDiscoveryCheck', why);
       }
       const resources = resourcesOf(remote, JSON.parse(text));
@@ -214,8 +245,6 @@ export class Aggregator {
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);
       return failed('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
-    } finally {
-      unlink();
     }
   }
 
@@ -238,13 +267,12 @@ export class Aggregator {
     });
   }
 
-  /** Returns the OpenAPI v3 paths of the group versions that available extension API servers serve. */
+  /** Returns the entries of available extension API servers for the OpenAPI v3 index. */
   openApiPaths(): Record<string, { serverRelativeURL: string }> {
-    const shown = this.#remotes.all().filter(({ available }) => available);
     return Object.fromEntries(
-      shown.map((remote) => {
-        const path = `apis/${remote.group}/${remote.version}`;
-        return [path, { serverRelativeURL: `/openapi/v3/${path}` }];
+      this.#remotes.all().flatMap(({ name, group, version }) => {
+        const serverRelativeURL = this.#find(group, version) && this.#documents.get(name);
+        return serverRelativeURL ? [[`apis/${group}/${version}`, { serverRelativeURL }]] : [];
       }),
     );
   }

@@ -1,5 +1,6 @@
 /** Converts the resource lists of aggregated API servers for our discovery documents. */
 import { normalizeObject } from '../../api/codec/body.ts';
+import { decodeShape } from '../../base/json-shape.ts';
 import type { APIResource, APIResourceList } from '../../api/types/meta-v1.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { RemoteService } from './remote-services.ts';
@@ -49,6 +50,14 @@ export function resourcesOf({ group, version }: RemoteService, answer: unknown):
   }));
 }
 
-/** Sorts by priority, highest first. */
-export const byPriority = (a: RemoteService, b: RemoteService): number =>
-  b.priority[0] - a.priority[0] || a.group.localeCompare(b.group) || b.priority[1] - a.priority[1];
+/**
+ * Returns the URL of a group version's OpenAPI v3 document, if the index of its server lists one. Only the hash comes
+ * from that server, so that it cannot send clients to other paths.
+ */
+export function documentUrlOf({ group, version }: RemoteService, index: unknown): string | undefined {
+  const path = `apis/${group}/${version}`;
+  const url = decodeShape(index, { paths: { '*': { serverRelativeURL: 'string' } } }).paths?.[path]?.serverRelativeURL;
+  if (url === undefined) return undefined;
+  const hash = /[?&](hash=[^&#]*)/.exec(url)?.[1];
+  return `/openapi/v3/${path}${hash === undefined ? '' : `?${hash}`}`;
+}

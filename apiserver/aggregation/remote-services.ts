@@ -13,8 +13,6 @@ export interface RemoteService {
   readonly ca?: string;
   readonly insecure: boolean;
   readonly available: boolean;
-  /** its priority in discovery; higher ones come first */
-  readonly priority: readonly [group: number, version: number];
   /** a fingerprint of the connection settings: Service, port, CA and `insecure` */
   readonly identity: string;
 }
@@ -23,7 +21,7 @@ const httpsPort = 443;
 
 function remoteOf({ metadata, spec, status }: APIService): RemoteService | undefined {
   const { service, group = '', version = '', caBundle, insecureSkipTLSVerify: insecure = false } = spec ?? {};
-  if (spec === undefined || !service?.name || !service.namespace) return undefined;
+  if (!service?.name || !service.namespace) return undefined;
   const { name, namespace, port = httpsPort } = service;
   const available = status?.conditions?.find(({ type }) => type === 'Available')?.status === 'True';
   return {
@@ -36,7 +34,6 @@ function remoteOf({ metadata, spec, status }: APIService): RemoteService | undef
     ...(caBundle && { ca: Buffer.from(caBundle, 'base64').toString('utf8') }),
     insecure,
     available,
-    priority: [spec.groupPriorityMinimum, spec.versionPriority],
     identity: JSON.stringify([namespace, name, port, caBundle, insecure]),
   };
 }
