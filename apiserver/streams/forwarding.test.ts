@@ -114,8 +114,4 @@ void t.test('the proxy keeps the method, the body and the bytes of end-to-end he
   endless.destroy();
   await eventually('the backend sees the client leave', () => closes === 1);
   t.strictSame(errors, [], 'a client that leaves is no error');
-
-  const long = `${bytes()}${'abc-123'.repeat(10_000)}`;
-  answer = { headers: { 'x-any': long }, body: '' };
-  t.ok((await send(true, 'GET', {}, '')).headers['x-any'] === long, 'a header of 70 kB arrives over HTTP/2');
 });

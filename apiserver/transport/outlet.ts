@@ -89,8 +89,8 @@ export class ResponseOutlet implements Outlet {
   }
 
   flushHead(): void {
-    // this is `flushHeaders`, except that Node.js 20 encodes the headers as UTF-8 there, which corrupts bytes above 127
-    (this.#raw as ServerResponse & { _send(data: string, encoding: string): void })._send('', 'latin1');
+    // `flushHeaders` of Node.js 20 encodes the headers as UTF-8, which corrupts bytes above 127
+    this.#raw.write('', 'latin1');
   }
 
   write(piece: Uint8Array | string): void {

@@ -78,7 +78,7 @@ export function apiServiceCause(object: APIService, cluster: ClusterView): Cause
   return (
     cause && {
       ...cause,
-      advice: `${cause.advice} If its server was uninstalled, delete the APIService: it blocks the deletion of namespaces.`,
+      advice: `${cause.advice} If its server was uninstalled, delete the APIService.`,
     }
   );
 }
