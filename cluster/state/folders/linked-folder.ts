@@ -1,15 +1,28 @@
 import { existsSync, readlinkSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
+import { namesIn } from './folder-content.ts';
 
-export const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
+export const hasCluster = (folder: string): boolean =>
+  existsSync(join(folder, 'cluster.json')) || existsSync(join(resolveDataDir(folder), 'cluster.json'));
 
-/** If `cluster.json` in `folder` is a symlink, returns the folder that contains its target. Otherwise undefined. */
-export function linkTarget(folder: string): string | undefined {
+function targetOf(folder: string, name: string): string | undefined {
   try {
-    return dirname(resolve(folder, readlinkSync(join(folder, 'cluster.json'))));
+    return dirname(resolve(folder, readlinkSync(join(folder, name))));
   } catch {
     return undefined;
   }
+}
+
+/**
+ * If `cluster.json` in `folder` is a symlink, returns the folder that contains its target. If a project's `.kuorum` has
+ * lost that symlink, any other one into a data folder serves instead.
+ */
+export function linkTarget(folder: string): string | undefined {
+  const target = targetOf(folder, 'cluster.json');
+  if (target !== undefined || basename(folder) !== '.kuorum' || existsSync(join(folder, 'cluster.json'))) return target;
+  return namesIn(folder)
+    .flatMap((name) => targetOf(folder, name) ?? [])
+    .find((each) => existsSync(join(each, 'origin.json')));
 }
 
 /** Returns the data folder. This is `folder` itself, unless it is a project's `.kuorum` that links to another one. */

@@ -1,11 +1,13 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { certainDataDir, loadDescription } from '../config/cluster-config.ts';
 import type { Description } from '../config/cluster-config.ts';
 import { homePath } from '../config/home-path.ts';
 import { resolveDataDir, hasCluster } from '../folders/linked-folder.ts';
 import { originalOf } from './origin.ts';
+import { clustersOfProject } from './state-home.ts';
 
 /** The flags that name a cluster. */
 export interface ClusterPlace {
@@ -42,6 +44,11 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
 /** Prevents a repeated warning, because some commands look for their cluster twice. */
 let lastWarning = '';
 
+function warn(text: string): void {
+  if (text !== lastWarning) process.stderr.write(`kuorum: ${text}\n`);
+  lastWarning = text;
+}
+
 /**
  * Like `folderOfFile`, but tolerates an invalid file: if the file still identifies a data folder with a cluster, this
  * prints a warning instead of throwing.
@@ -52,9 +59,7 @@ function folderDespiteMistakes(file: string | undefined, project: string): Found
   } catch (error) {
     const folder = file === undefined ? undefined : certainDataDir(file);
     if (folder === undefined || !hasCluster(folder)) throw error;
-    const warning = `kuorum: ${messageOf(error)}\nUsing the cluster in ${folder} with the settings of its last \`kuorum up\`\n`;
-    if (warning !== lastWarning) process.stderr.write(warning);
-    lastWarning = warning;
+    warn(`${messageOf(error)}\nUsing the cluster in ${folder} with the settings of its last \`kuorum up\``);
     return { folder, file, isDefault: folder === join(project, '.kuorum') };
   }
 }
@@ -88,6 +93,16 @@ function folderOfKubeconfig(): FoundFolder | undefined {
   return folder === undefined ? undefined : { folder, isDefault: false };
 }
 
+/** Warns if a project has lost all links to its cluster, as after `git clean -fdx`. */
+function warnOfUnlinked({ folder, isDefault }: ClusterFolder): void {
+  const dataDir = isDefault && !hasCluster(folder) ? clustersOfProject(dirname(folder)).at(-1) : undefined;
+  if (dataDir === undefined) return;
+  warn(
+    `${folder} no longer links to this project's earlier cluster, which still has its data. ` +
+      `\`kuorum up --data-dir ${shellQuote(dataDir)}\` starts it; \`kuorum prune\` deletes it`,
+  );
+}
+
 /**
  * Where else a command looks if the current folder has no cluster: 'project' tries the parent folders, and 'anywhere'
  * also tries KUBECONFIG. Commands that create or destroy data never use 'anywhere'.
@@ -98,7 +113,13 @@ export type Search = 'here' | 'project' | 'anywhere';
  * Returns the folder that the flags name.
  * Without flags, it tries the current folder's cluster, then KUBECONFIG, then the parent folders.
  */
-export function findFolder({ dataDir, file }: ClusterPlace, search: Search, read = folderOfFile): FoundFolder {
+export function findFolder(place: ClusterPlace, search: Search, read = folderOfFile): FoundFolder {
+  const found = searchFolder(place, search, read);
+  warnOfUnlinked(found);
+  return found;
+}
+
+function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typeof folderOfFile): FoundFolder {
   if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
   if (file !== undefined) return read(file, dirname(homePath(file)));
   const here = read(fileIn(resolve('.')), resolve('.'));

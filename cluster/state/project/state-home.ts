@@ -11,6 +11,7 @@ import { tableFileOf } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
+import { originOf } from './origin.ts';
 
 /**
  * Returns the folder for the user's clusters. It holds each project's data folder, and a symlink to each cluster whose
@@ -59,6 +60,17 @@ export const knownClusters = (): string[] =>
   entries()
     .filter(hasCluster)
     .map((entry) => (isLink(entry) ? readlinkSync(entry) : entry));
+
+/** Returns the data folders of the clusters that were last started in this project. */
+export const clustersOfProject = (project: string): string[] =>
+  knownClusters().filter((dataDir) => {
+    try {
+      const { links } = originOf(dataDir);
+      return links !== undefined && isSameFile(dirname(links), project);
+    } catch {
+      return false; // `kuorum list` reports a damaged origin.json
+    }
+  });
 
 export function forgetGoneClusters(): void {
   for (const entry of entries()) if (isLink(entry) && !hasCluster(entry)) rmSync(entry, { force: true });
