@@ -42,6 +42,7 @@ export { onFreePorts } from './processes/free-port.ts';
 export { knownComponent, ownComponents } from './processes/own-components.ts';
 export {
   type RunState,
+  checkRunFiles,
   hasCrashed,
   isStoppedByCommand,
   logFileOf,

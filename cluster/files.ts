@@ -36,6 +36,7 @@ export {
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {
+  DamagedStateError,
   removalReasonOf,
   haltOf,
   otherMachines,

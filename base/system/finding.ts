@@ -26,7 +26,11 @@ export function faultOf(check: string, message: string): Finding {
   return mend === undefined ? { check, state: 'fault', text } : fault(check, text, mend);
 }
 
+/** Returns a finding and its fix as one message. */
+export const findingText = ({ text, mend }: Finding): string =>
+  mend === undefined ? text : `${text}. To fix it: ${mend}`;
+
 /** Aborts a command if the finding is a fault: throws a UserError with the text that `kuorum doctor` would show. */
-export function throwIfFault({ state, text, mend }: Finding): void {
-  if (state === 'fault') throw new UserError(mend === undefined ? text : `${text}. To fix it: ${mend}`);
+export function throwIfFault(finding: Finding): void {
+  if (finding.state === 'fault') throw new UserError(findingText(finding));
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
 import {
   Cluster,
   beginStart,
@@ -22,8 +22,9 @@ import {
   ownComponents,
   renewLinks,
   replicasToHeal,
+  withClusterLock,
 } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/files.ts';
+import { DamagedStateError, loadState, loadStateOrDefaults } from '../../cluster/files.ts';
 import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';
@@ -125,6 +126,12 @@ export async function down(dataDir: string): Promise<void> {
     await longWaits.during('the components to stop', new Cluster(layout).stop());
     noteStarted(layout); // the command that started the replicas may have died before it recorded their start
     print(`${layout.config.name} stopped; its data is kept in ${layout.dataDir}`);
+  }).catch(async (error: unknown) => {
+    if (!(error instanceof DamagedStateError)) throw error;
+    // the run files name the processes, so they can be stopped without the settings
+    await withClusterLock(dataDir, () => new Cluster(loadStateOrDefaults(dataDir)).stop());
+    print(`The cluster stopped; its data is kept in ${dataDir}`);
+    notice(error.message);
   });
 }
 

@@ -8,6 +8,7 @@ import {
   checkPorts,
   checkProcesses,
   checkRanges,
+  checkRunFiles,
   checkRuntime,
   dataDirFor,
   folderToStart,
@@ -54,7 +55,13 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
     ...(await checkRuntime(layout)),
   ];
   if (!hasData) return findings;
-  const own = [checkClock(layout), checkCertificates(layout), ...checkData(layout), ...(await checkProcesses(layout))];
+  const own = [
+    checkClock(layout),
+    checkCertificates(layout),
+    ...checkData(layout),
+    ...checkRunFiles(layout),
+    ...(await checkProcesses(layout)),
+  ];
   return [...findings, ...own, ...(await checkOtherMachines(layout))];
 }
 

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { isSameFile } from '../../base/files/same-file.ts';
 
 export interface PortOwner {
   readonly pid: number;
@@ -43,7 +44,10 @@ const holds = (pid: string, socket: string): boolean => {
 /** Derives a component's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
 function clusterOf(pid: number): string | undefined {
   try {
-    return /^(.+)\/logs\/[\w-]+\.log(?:\.1)?$/.exec(readlinkSync(`/proc/${pid}/fd/1`))?.[1];
+    const log = readlinkSync(`/proc/${pid}/fd/1`);
+    const cluster = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?$/.exec(log)?.[1];
+    // in a container, the same path may be another cluster's
+    return cluster !== undefined && isSameFile(log, `/proc/${pid}/fd/1`) ? cluster : undefined;
   } catch {
     return undefined;
   }
@@ -55,6 +59,21 @@ function describe(pid: number): PortOwner {
   if (!title.startsWith('kuorum ')) return { pid, command: readFileSync(`/proc/${pid}/comm`, 'utf8').trim() };
   const cluster = clusterOf(pid);
   return { pid, command: title, ...(cluster !== undefined && { cluster }) };
+}
+
+/** Searches all processes for the components of a cluster, and returns their pids by name. Needs /proc. */
+export function componentPids(dataDir: string): Map<string, number> {
+  const pids = new Map<string, number>();
+  for (const pid of readdirSync('/proc').map(Number).filter(Boolean)) {
+    try {
+      const cluster = clusterOf(pid);
+      const owner = cluster !== undefined && isSameFile(cluster, dataDir) ? describe(pid) : undefined;
+      if (owner?.cluster !== undefined) pids.set(owner.command.slice('kuorum '.length).trim(), pid);
+    } catch {
+      continue; // the process has just ended
+    }
+  }
+  return pids;
 }
 
 /** Asks lsof, because macOS has no /proc. */

@@ -2,17 +2,19 @@ import { maybeReadJson } from '../../base/files/read-json.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { type Finding, warning } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
 import type { ExportVariables } from './export-variables.ts';
 import { exitMessage } from './exit-message.ts';
+import { componentPids } from './port-owner.ts';
 import { pausedText, plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
 import type { KeyValues } from '../state/config/config-keys.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
+import { childrenOf, hasProc, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
@@ -60,9 +62,21 @@ export const logBytesMax = 16 * 1024 * 1024;
 const runFileOf = (layout: Layout, component: string): string => join(layout.runDir, `${component}.json`);
 export const logFileOf = (layout: Layout, component: string): string => join(layout.logDir, `${component}.log`);
 
-function readRun(layout: Layout, component: string): RunFile | undefined {
-  return maybeReadJson(runFileOf(layout, component)) as RunFile | undefined;
+/** The processes that a search has found, by data folder. We search only once, because callers poll `stateOf`. */
+const searches = new Map<string, ReadonlyMap<string, RunFile>>();
+
+/** Finds the process of a component whose run file is missing or damaged. */
+function searchRun({ dataDir, logDir }: Layout, component: string): RunFile | undefined {
+  if (!searches.has(dataDir)) {
+    const pids = hasProc && existsSync(logDir) ? [...componentPids(dataDir)] : [];
+    searches.set(dataDir, new Map(pids.map(([name, pid]) => [name, { pid, started: processStartOf(pid) ?? '' }])));
+  }
+  const run = searches.get(dataDir)?.get(component);
+  return run && processStartOf(run.pid) === run.started && processStateOf(run.pid) !== 'gone' ? run : undefined;
 }
+
+const readRun = (layout: Layout, component: string): RunFile | undefined =>
+  (maybeReadJson(runFileOf(layout, component)) as RunFile | undefined) ?? searchRun(layout, component);
 
 export function stateOf(layout: Layout, component: string): ComponentState {
   const stopped: ComponentState = { component, state: 'stopped', pid: undefined };
@@ -96,6 +110,15 @@ export function everyComponent(layout: Layout): string[] {
 /** Returns the components that have a process, paused or not. */
 export const runningComponents = (layout: Layout): string[] =>
   everyComponent(layout).filter((component) => stateOf(layout, component).pid !== undefined);
+
+/** Warns if running components have lost their run files. Their sockets in the same folder may be gone, too. */
+export function checkRunFiles(layout: Layout): Finding[] {
+  const files = runningComponents(layout).map((component) => runFileOf(layout, component));
+  const lost = files.filter((file) => maybeReadJson(file) === undefined).map((file) => basename(file));
+  if (lost.length === 0) return [];
+  const text = `${layout.runDir} has lost files of running components (${lost.join(', ')}), so some features may fail`;
+  return [warning('processes', text, 'kuorum down && kuorum up')];
+}
 
 function openLog(layout: Layout, component: string): number {
   makeFolderSync(layout.logDir, 0o700);
@@ -261,8 +284,12 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
 }
 
 /** True if commands such as `kuorum down` have stopped all components. Crashed or killed ones do not count. */
-export const isStoppedByCommand = (layout: Layout): boolean =>
-  everyComponent(layout).every((component) => readRun(layout, component) === undefined);
+export function isStoppedByCommand(layout: Layout): boolean {
+  const hasNoRuns = (): boolean => everyComponent(layout).every((name) => readRun(layout, name) === undefined);
+  if (!hasNoRuns()) return false;
+  searches.delete(layout.dataDir); // components may have started since the search
+  return hasNoRuns();
+}
 
 /** True if the component has ended, but was not stopped or killed by a command, and did not stop on damaged data. */
 export function hasCrashed(layout: Layout, component: string): boolean {
