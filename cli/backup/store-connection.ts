@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/abort.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -9,7 +7,7 @@ import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
-import { refuseWorker } from '../../cluster/cluster.ts';
+import { readPkiFile, refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
@@ -54,7 +52,7 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
 function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAddress['user']): StoreAddress {
   requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
   refuseWorker(layout);
-  const pki = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
+  const pki = (name: string): string => readPkiFile(layout.pkiDir, name);
   const tls = {
     ca: given.ca ?? pki('etcd-ca.crt'),
     cert: given.cert ?? pki('apiserver-etcd-client.crt'),

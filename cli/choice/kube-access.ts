@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -6,7 +6,7 @@ import { KubeconfigError } from '../../client/kubeconfig.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
-import { dataDirOf } from '../../cluster/files.ts';
+import { dataDirOf, hasCluster } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 
 export interface KubeAccess extends ClusterPlace {
@@ -33,8 +33,10 @@ export function clusterOf(access: KubeAccess): UsersCluster {
   try {
     return loadUsersCluster(paths, context);
   } catch (error) {
-    if (error instanceof KubeconfigError) throw new UserError(error.message, 1, { cause: error });
-    throw error;
+    if (!(error instanceof KubeconfigError)) throw error;
+    const isOwn = context === undefined && paths.length === 1 && hasCluster(dirname(paths[0]!));
+    const advice = isOwn && basename(paths[0]!) === 'kubeconfig' ? '. `kuorum up` writes the file again' : '';
+    throw new UserError(error.message + advice, 1, { cause: error });
   }
 }
 

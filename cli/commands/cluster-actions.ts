@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { print } from '../../base/print.ts';
+import { findingText } from '../../base/system/finding.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
@@ -7,6 +8,7 @@ import {
   Cluster,
   beginStart,
   endStart,
+  hasWholeKubeconfig,
   healReplicas,
   healingText,
   healingsOf,
@@ -23,9 +25,11 @@ import {
   renewLinks,
   replicasToHeal,
   withClusterLock,
+  writeKubeconfig,
 } from '../../cluster/cluster.ts';
 import { DamagedStateError, loadState, loadStateOrDefaults } from '../../cluster/files.ts';
 import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
+import { checkCertificates } from '../doctor/certificate-check.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';
 
@@ -138,8 +142,13 @@ export async function down(dataDir: string): Promise<void> {
 export async function status(dataDir: string, output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
   reportLongWaits();
-  const current = await Cluster.open(dataDir).status();
+  const cluster = Cluster.open(dataDir);
+  const current = await cluster.status();
   print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
+  if (current.leaders !== null || current.front.state !== 'running') return;
+  // the API may seem silent only because this command lacks a certificate
+  const certificates = checkCertificates(cluster.layout);
+  if (certificates.state !== 'ok') notice(findingText(certificates));
 }
 
 export interface KubeconfigOptions {
@@ -153,6 +162,7 @@ export async function kubeconfig(dataDir: string, { path, merge, context }: Kube
   const layout = loadState(dataDir);
   if (merge === undefined) {
     if (context !== undefined) throw new UserError('--context needs --merge, too');
+    if (!hasWholeKubeconfig(layout)) writeKubeconfig(layout);
     process.stdout.write(path === true ? `${layout.kubeconfig}\n` : readFileSync(layout.kubeconfig, 'utf8'));
     return;
   }

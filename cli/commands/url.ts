@@ -6,7 +6,7 @@ import { endpointSlices, ingresses, services } from '../../client/resources.ts';
 import { keyOf } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { missingMajority } from '../../cluster/cluster.ts';
+import { hasWholeKubeconfig, missingMajority, writeKubeconfig } from '../../cluster/cluster.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
 import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
 import { loadState } from '../../cluster/files.ts';
@@ -81,6 +81,7 @@ export async function url(dataDir: string, service: string, namespace: string): 
   }
   const missing = missingMajority(layout);
   if (missing !== undefined) throw new UserError(missing);
+  if (!hasWholeKubeconfig(layout)) writeKubeconfig(layout);
   const client = createKubeClient({
     ...loadKubeconfig(layout.kubeconfig),
     userAgent: 'kuorum-url',

@@ -1,8 +1,16 @@
-import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
+import {
+  caNames,
+  checkAuthorities,
+  hasWholeKubeconfig,
+  leafCertificatesOf,
+  readCertificate,
+  runningComponents,
+  unusableFileOf,
+} from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { fault, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
@@ -18,30 +26,38 @@ export function checkClock({ stateFile }: Layout, nowMs = systemClock.nowMs()): 
   return fault('clock', text, 'Set the clock: timedatectl set-ntp true');
 }
 
-const authorities = ['ca.crt', 'etcd-ca.crt', 'front-proxy-ca.crt'];
+/** The cure for a certificate that is no CA. A worker cannot sign one, and needs its admin certificate to start. */
+const renewalOf = ({ replicas }: Layout): string =>
+  replicas.length > 0
+    ? 'kuorum up'
+    : 'Wait a minute if this worker is running. Otherwise restore the files, or run `kuorum reset` and join again';
 
-export function checkCertificates({ pkiDir }: Layout, nowMs = systemClock.nowMs()): Finding {
-  const files = existsSync(pkiDir) ? readdirSync(pkiDir).filter((name) => name.endsWith('.crt')) : [];
-  if (files.length === 0) return ok('certificates', 'not created yet; the first start creates them');
-  const damaged: string[] = [];
-  const ends = files.flatMap((name) => {
-    try {
-      return { name, endMs: Date.parse(new X509Certificate(readFileSync(join(pkiDir, name))).validTo) };
-    } catch {
-      damaged.push(name);
-      return [];
-    }
+/** Checks the files that the cluster uses, and ignores all others in the PKI folder. */
+export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): Finding {
+  const { pkiDir } = layout;
+  const authorities = checkAuthorities(layout, runningComponents(layout).length > 0);
+  if (authorities.state !== 'ok' || !existsSync(join(pkiDir, 'ca.crt'))) return authorities;
+  const leaves = Object.keys(leafCertificatesOf(layout));
+  const unusable = leaves.flatMap((name) => unusableFileOf(pkiDir, name));
+  const ends = [...caNames, ...leaves].flatMap((name) => {
+    const certificate = readCertificate(pkiDir, name);
+    return certificate === undefined ? [] : { name: `${name}.crt`, endMs: Date.parse(certificate.validTo) };
   });
-  if (damaged.length > 0) {
-    const pairs = damaged.map((name) => shellQuote(join(pkiDir, name))).join(' ');
-    return fault('certificates', `cannot be read: ${damaged.join(', ')}`, `rm ${pairs} && kuorum up`);
-  }
   const expired = ends.filter(({ endMs }) => endMs < nowMs).map(({ name }) => name);
-  const authority = expired.find((name) => authorities.includes(name));
+  const authority = caNames.find((name) => expired.includes(`${name}.crt`));
   if (authority !== undefined) {
-    const pair = `${shellQuote(pkiDir)}/${authority.replace('.crt', '.*')}`;
-    return fault('certificates', `the authority ${authority} has expired`, `kuorum down && rm ${pair} && kuorum up`);
+    const mend = `kuorum down && rm ${shellQuote(pkiDir)}/${authority}.* && kuorum up`;
+    return fault('certificates', `the authority ${authority}.crt has expired`, mend);
+  }
+  if (unusable.length > 0) {
+    // a cluster of an older version lacks some certificates, and works without them
+    const report = unusable.some((file) => existsSync(join(pkiDir, file))) ? fault : warning;
+    return report('certificates', `missing or damaged in ${pkiDir}: ${unusable.join(', ')}`, renewalOf(layout));
   }
   if (expired.length > 0) return warning('certificates', `expired: ${expired.join(', ')}`, 'kuorum up');
+  if (!hasWholeKubeconfig(layout))
+    return warning('certificates', `${layout.kubeconfig} is missing or damaged`, 'kuorum up');
+  if (((statSync(join(pkiDir, 'ca.key'), { throwIfNoEntry: false })?.mode ?? 0) & 0o004) !== 0)
+    return warning('certificates', 'ca.key is world-readable', `chmod o= ${shellQuote(pkiDir)}/*.key`);
   return ok('certificates', `valid until ${rfc3339(Math.min(...ends.map(({ endMs }) => endMs)))}`);
 }

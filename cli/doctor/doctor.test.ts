@@ -10,6 +10,7 @@ import { seededRandom } from '../../base/random.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
+import { writeKubeconfig } from '../../cluster/state/pki/kubeconfig-file.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { examine, subjectOf } from './doctor.ts';
@@ -68,6 +69,7 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   const dataDir = join(dir, 'data');
   const layout = saveState({ ...parseClusterConfig('replicas: 1\nnodes: {count: 0}', 'c'), dataDir }, []);
   await ensurePki(layout);
+  writeKubeconfig(layout);
   mkdirSync(layout.runDir);
   mkdirSync(layout.logDir);
   writeFileSync(join(layout.runDir, 'replica-1.json'), JSON.stringify({ pid: 2 ** 22 - 1, started: '1' }));
@@ -104,9 +106,9 @@ void t.test('the commands that doctor suggests name the right files, whatever th
     renameSync(layout.pkiDir, pkiDir);
     layout = { ...layout, pkiDir };
     t.equal(removedBy(checkCertificates(layout, Infinity)), `${pkiDir}/ca.crt\n${pkiDir}/ca.key\n`);
-    writeFileSync(join(pkiDir, 'bad.crt'), '');
-    t.equal(removedBy(checkCertificates(layout)), `${pkiDir}/bad.crt\n`);
-    rmSync(join(pkiDir, 'bad.crt'));
+    renameSync(join(pkiDir, 'ca.key'), join(pkiDir, 'away'));
+    t.equal(removedBy(checkCertificates(layout)), `${pkiDir}/ca.crt\n`);
+    renameSync(join(pkiDir, 'away'), join(pkiDir, 'ca.key'));
   }
 });
 

@@ -13,6 +13,7 @@ import {
   dataDirFor,
   folderToStart,
   onWantedPorts,
+  runningComponents,
   stateOf,
   wantedFor,
 } from '../../cluster/cluster.ts';
@@ -55,14 +56,11 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
     ...(await checkRuntime(layout)),
   ];
   if (!hasData) return findings;
-  const own = [
-    checkClock(layout),
-    checkCertificates(layout),
-    ...checkData(layout),
-    ...checkRunFiles(layout),
-    ...(await checkProcesses(layout)),
-  ];
-  return [...findings, ...own, ...(await checkOtherMachines(layout))];
+  const certificates = checkCertificates(layout);
+  findings.push(checkClock(layout), certificates, ...checkData(layout), ...checkRunFiles(layout));
+  // without certificates we cannot ask running components, and would report healthy ones as faulty
+  if (certificates.state === 'fault' && runningComponents(layout).length > 0) return findings;
+  return [...findings, ...(await checkProcesses(layout)), ...(await checkOtherMachines(layout))];
 }
 
 /** Checks that the cluster's other machines answer, even if the cluster is stopped on this machine. */

@@ -12,12 +12,14 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 /** Other commands leave work for this task, such as a kubeconfig that was locked. So it also runs this often. */
 const pauseMsMax = 3_600_000;
 
+const dueIn = (layout: Layout): string[] => dueCertificates(layout, layout, true);
+
 async function renew({ dataDir }: Layout, log: Log, isForced: boolean): Promise<void> {
   try {
-    if (!isForced && dueCertificates(loadState(dataDir)).length === 0) return;
+    if (!isForced && dueIn(loadState(dataDir)).length === 0) return;
     const change = async (now: Layout): Promise<void> => {
       noteStarted(now); // a command may have started a replica and died before it recorded the start
-      const renewed = await ensurePki(now);
+      const renewed = await ensurePki(now, true, dueIn(now));
       renewKubeconfigs(now); // even if `renewed` is empty: another command may have renewed the certificates
       if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');
     };

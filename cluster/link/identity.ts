@@ -1,11 +1,10 @@
 import { X509Certificate, createHash, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyPair } from '../state/pki/certificate.ts';
-import { readPair } from '../state/pki/cluster-pki.ts';
 
 /**
  * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate serves only to
@@ -41,7 +40,8 @@ export async function ensureIdentity(folder: string): Promise<Identity> {
     writeWholeSync(join(folder, 'machine.key'), key);
     writeWholeSync(join(folder, 'machine.crt'), cert);
   }
-  const pair = readPair(folder, 'machine');
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  const pair = { cert: read('machine.crt'), key: read('machine.key') };
   const context = createSecureContext({ ...pair, minVersion: 'TLSv1.3' });
   return { key: keyIn(new X509Certificate(pair.cert)), pair, context };
 }

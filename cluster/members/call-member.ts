@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { type ClientTls, pemTls } from '../../wire/grpc/tls.ts';
-import { readPair } from '../state/pki/cluster-pki.ts';
+import { readPair, readPkiFile } from '../state/pki/pem-files.ts';
 import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
 
 /** Throws if this machine has no replica. Such a machine has no client certificate for the store. */
@@ -18,7 +16,7 @@ export function refuseWorker({ replicas }: Layout): void {
 export function memberEndpoint(layout: Layout, { clientPort }: ReplicaPlace): [url: string, tls: ClientTls] {
   refuseWorker(layout);
   const { pkiDir } = layout;
-  const ca = readFileSync(join(pkiDir, 'etcd-ca.crt'), 'utf8');
+  const ca = readPkiFile(pkiDir, 'etcd-ca.crt');
   return [`https://127.0.0.1:${clientPort}`, pemTls({ ca, ...readPair(pkiDir, 'apiserver-etcd-client') })];
 }
 

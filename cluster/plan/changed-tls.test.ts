@@ -4,7 +4,8 @@ import { dayMs } from '../../base/clock.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { findState, saveState } from '../state/layout/state.ts';
-import { ensurePki, readPair } from '../state/pki/cluster-pki.ts';
+import { ensurePki } from '../state/pki/cluster-pki.ts';
+import { readPair } from '../state/pki/pem-files.ts';
 import { observe } from './observe.ts';
 
 void t.test('each change of the tls settings causes exactly one renewal of the certificates', async (t) => {

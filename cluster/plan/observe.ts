@@ -88,6 +88,6 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     isRestored: isRestored(layout.dataDir),
     needsRouter: hasRouter(layout),
     mayNeedRouter: hasNodeNetwork(layout),
-    dueCertificates: dueCertificates(layout, existing),
+    dueCertificates: dueCertificates(layout, existing, running.length > 0),
   };
 }

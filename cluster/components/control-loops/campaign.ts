@@ -14,7 +14,7 @@ import { hasNodeNetwork } from '../../state/layout/node-network.ts';
 import { schedulerFileOf } from '../../state/layout/scheduler-configuration.ts';
 import { newIdentity } from './new-identity.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
-import { readPair } from '../../state/pki/cluster-pki.ts';
+import { readPair } from '../../state/pki/pem-files.ts';
 import { pairPaths, renewedPair } from '../../state/pki/renewed-pair.ts';
 import type { LoopMonitor } from './loop-monitor.ts';
 import { leadInThread } from './lead-in-thread.ts';

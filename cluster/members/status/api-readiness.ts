@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { limitTime } from '../../../base/time/timeout.ts';
 import type { Layout } from '../../state/layout/layout.ts';
+import { readPkiFile } from '../../state/pki/pem-files.ts';
 
 /** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
 export const askTimeoutMs = 3000;
@@ -34,8 +33,12 @@ function summaryOf(body: string): string {
  * Requests /readyz at `port`, which belongs to an API server or to the balancer. Resolves with undefined if the server
  * is ready, and otherwise with the reason why not.
  */
-export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
-  const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
+export async function apiReadiness(
+  layout: Layout,
+  port: number,
+  timeoutMs = askTimeoutMs,
+): Promise<string | undefined> {
+  const agent = agentFor(readPkiFile(layout.pkiDir, 'ca.crt'));
   return new Promise((resolve) => {
     const fail = (error: Error): void => resolve(`API server: ${error.message}`);
     const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent }, (answer) => {

@@ -3,8 +3,6 @@ import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
-import { createKubeClient } from '../../../client/kube-client.ts';
-import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { leases, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { MemberDescription } from '../../../store/etcd/services/describe.ts';
@@ -28,6 +26,7 @@ import type { Healing } from '../damage.ts';
 import { damagesOf, repairOf } from '../lost-replicas.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
+import { adminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../../processes/processes.ts';
 import type { RunState } from '../../processes/processes.ts';
@@ -196,7 +195,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   if (process.state === 'running') {
     const [description, apiProblem] = await Promise.all([
       isOwn ? describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error) : undefined,
-      apiReadiness(layout, replica.apiPort),
+      apiReadiness(layout, replica.apiPort).catch((error: Error) => `API server: ${error.message}`),
     ]);
     if (description instanceof Error) problems.push(`store member: ${description.message}`);
     else if (description !== undefined) {
@@ -258,15 +257,14 @@ async function askApi(client: KubeClient, layout: Layout): Promise<ApiView> {
 
 /** Returns the Nodes and the holders of the controllers' Leases, or undefined if no API server answers in time. */
 export async function apiView(layout: Layout): Promise<ApiView | undefined> {
-  // a failed first start leaves no kubeconfig
-  if (!existsSync(layout.kubeconfig)) return undefined;
-  const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
+  let client: KubeClient | undefined;
   try {
+    client = adminClient(layout, [layout.balancerUrl], 'kuorum-status'); // throws if a certificate is missing
     return await askApi(client, layout);
   } catch {
     return undefined;
   } finally {
-    await client.close();
+    await client?.close();
   }
 }
 

@@ -3,11 +3,10 @@ import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
-import { createKubeClient } from '../../../client/kube-client.ts';
-import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { everyPlace } from '../../state/layout/layout.ts';
 import type { Layout } from '../../state/layout/layout.ts';
+import { adminClient } from '../../state/pki/admin-client.ts';
 import { askTimeoutMs } from './api-readiness.ts';
 
 /** Why the controllers or the scheduler cannot work, although their replicas are healthy. */
@@ -100,7 +99,7 @@ export async function stalledLoops(
   { leaders, stalled = [] }: { readonly leaders: Leaders | null; readonly stalled?: readonly StalledLoop[] },
 ): Promise<StalledLoop[]> {
   if (leaders === null) return [];
-  const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-status');
   const replicas = everyPlace(layout).map(({ name }) => name);
   try {
     const more = await Promise.all([deniedLoops(client, leaders, replicas), refusedLoops(client, systemClock.nowMs())]);

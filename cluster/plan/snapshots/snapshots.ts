@@ -11,7 +11,7 @@ import { controllerNames } from '../../../controllers/manager/controller-manager
 import { chosenControllers } from '../../../controllers/manager/controller-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
-import { readPair } from '../../state/pki/cluster-pki.ts';
+import { readPair } from '../../state/pki/pem-files.ts';
 import { planRestore } from './plan-restore.ts';
 import { eventSeconds } from './snapshot-file.ts';
 import { readState } from './stored-state.ts';

@@ -6,7 +6,7 @@ import { missingMajority } from '../../members/majority.ts';
 import { replicaRoles, votersOf } from '../../members/replica-roles.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { nodeReadiness } from './readiness.ts';
-import { ensurePki } from '../../state/pki/cluster-pki.ts';
+import { dueCertificates, ensurePki } from '../../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
 import { balancerReadiness } from './balancer-readiness.ts';
@@ -14,7 +14,7 @@ import { exitMessage } from '../../processes/exit-message.ts';
 import { linkName, refuseRemoved } from '../../state/config/machine-table.ts';
 import { type Layout, allReplicas } from '../../state/layout/layout.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
-import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../../processes/processes.ts';
+import { lastLogLines, logBytesOf, logFileOf, runningComponents, stateOf } from '../../processes/processes.ts';
 import { startComponent } from '../../processes/real-nodes.ts';
 import { plainName } from '../../state/layout/component-names.ts';
 
@@ -97,7 +97,7 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
     throw new UserError(`the removal of ${component} was interrupted. Run \`kuorum up\``);
   }
   refuseRemoved(layout.config);
-  await ensurePki(layout);
+  await ensurePki(layout, true, dueCertificates(layout, layout, runningComponents(layout).length > 0));
   renewKubeconfigs(layout);
   const start = startNow(layout, component);
   await start.begun;

@@ -14,6 +14,7 @@ import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/fir
 import { checkRestoredRanges } from '../objects/restored-ranges.ts';
 import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
+import { checkAuthorities } from '../../state/pki/authorities.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { endClients } from '../../processes/component-signals.ts';
 import { haltsOf } from '../../processes/fleet.ts';
@@ -78,7 +79,9 @@ export const loadSnapshot: StepKind<{ file: string }> = {
 
 export const certificates: StepKind<{ names: readonly string[] }> = {
   text: ({ names }) => `make ${counted(names.length, 'certificate')}${names.length > 4 ? '' : `: ${list(names)}`}`,
-  async perform({ names }, { layout }, report) {
+  async perform({ names }, { layout, say }, report) {
+    const { state, text } = checkAuthorities(layout, false);
+    if (state === 'warning') say(`Replacing files that are ${text}`);
     await ensurePki(layout, true, names);
     report('certificates', `made ${names.length}`);
   },

@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { Layout } from '../layout/layout.ts';
-import { readPair } from './cluster-pki.ts';
+import { readPair, readPkiFile } from './pem-files.ts';
 
 /**
  * A client with admin permissions. It does not use the kubeconfig, which is slow to parse, and which users may edit.
@@ -16,7 +14,7 @@ export const adminClient = (
 ): KubeClient =>
   createKubeClient({
     servers,
-    ca: readFileSync(join(pkiDir, 'ca.crt'), 'utf8'),
+    ca: readPkiFile(pkiDir, 'ca.crt'),
     ...readPair(pkiDir, 'admin'),
     userAgent,
     onWarning,

@@ -23,9 +23,9 @@ void t.test('ensurePki replaces empty certificates, and throws an error that nam
   t.strictSame(await ensurePki(layout), ['admin']);
   t.match(readFileSync(file('admin.crt'), 'utf8'), /BEGIN CERTIFICATE/);
   writeFileSync(file('etcd-ca.crt'), '');
-  await t.rejects(ensurePki(layout), { message: /etcd-ca\.crt or its key is damaged or missing\. Restore/ });
+  await t.rejects(ensurePki(layout), { message: /pki: etcd-ca\.crt\. Restore/ });
   rmSync(file('ca.key'));
-  await t.rejects(ensurePki(layout), { message: /\/ca\.crt or its key is damaged or missing/ });
+  await t.rejects(ensurePki(layout), { message: /pki: ca\.key, etcd-ca\.crt\. Restore/ });
 });
 
 // the next test shifts this process's wall clock

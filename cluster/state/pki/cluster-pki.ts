@@ -1,22 +1,17 @@
-import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { UserError } from '../../../base/user-error.ts';
+import { throwIfFault } from '../../../base/system/finding.ts';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { writeWhole, writeWholeSync } from '../../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
+import { type CaName, caNames, checkAuthorities } from './authorities.ts';
+import { certificateIn, parsed, readCertificate, readPair } from './pem-files.ts';
 import type { KeyPair, Subject, Validity } from './certificate.ts';
 
 const caDays = 3650;
-
-/**
- * The store and the front proxy each have their own CA. So a client certificate for the API server can neither access
- * the store, nor impersonate a user at an extension API server.
- */
-const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
-export type CaName = (typeof caNames)[number];
 
 interface Leaf {
   readonly ca: CaName;
@@ -89,36 +84,16 @@ export function leafCertificatesOf({
   };
 }
 
-export const readPair = (dir: string, name: string): KeyPair => ({
-  cert: readFileSync(join(dir, `${name}.crt`), 'utf8'),
-  key: readFileSync(join(dir, `${name}.key`), 'utf8'),
-});
-
 /** Writes the key first, because other code assumes that the key exists if the certificate exists. */
 export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
   await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
   await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
 }
 
-/** Returns undefined if certificate and key do not match, for example if a process died after writing only one. */
-function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
-  try {
-    const certificate = new X509Certificate(cert);
-    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({
   fromMs: Date.parse(validFrom),
   toMs: Date.parse(validTo),
 });
-
-const certificateIn = (dir: string, name: string): X509Certificate | undefined =>
-  ['crt', 'key'].every((end) => existsSync(join(dir, `${name}.${end}`)))
-    ? certificateOf(readPair(dir, name))
-    : undefined;
 
 /** Returns a warning if this machine's clock shows a time before the cluster was created. */
 export function clockWarning({ pkiDir }: Layout): string | undefined {
@@ -148,18 +123,8 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
   return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
 }
 
-/** Returns undefined if the CA does not exist yet. */
-function readCa(dir: string, name: CaName): KeyPair | undefined {
-  if (!existsSync(join(dir, `${name}.crt`))) return undefined;
-  if (certificateIn(dir, name) !== undefined) return readPair(dir, name);
-  throw new UserError(
-    `${join(dir, `${name}.crt`)} or its key is damaged or missing. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
-  );
-}
-
 async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
-  const known = readCa(dir, name);
-  if (known !== undefined) return known;
+  if (existsSync(join(dir, `${name}.crt`))) return readPair(dir, name);
   const { createCa } = await import('./certificate.ts');
   const pair = await createCa(`${clusterName}-${name}`, caDays);
   await writePair(dir, name, pair, isDurable);
@@ -186,16 +151,12 @@ export const certificateCheckMs = 30_000;
 /** Returns the names of the certificates that are missing or need renewal. */
 export function dueLeafCertificates(layout: Layout): string[] {
   const dir = layout.pkiDir;
-  // a worker has no CA key
-  const cas =
-    layout.replicas.length === 0
-      ? new Map([['ca', readFileSync(join(dir, 'ca.crt'), 'utf8')]])
-      : new Map(caNames.map((name) => [name, readCa(dir, name)?.cert]));
+  const cas = new Map(caNames.map((name) => [name, readCertificate(dir, name)]));
   const isGood = (name: string, { ca, subject }: Leaf): boolean => {
     const authority = cas.get(ca);
     const current = certificateIn(dir, name);
     if (authority === undefined || current === undefined) return false;
-    return !needsRenewal(current, new X509Certificate(authority), subject, layout.config.tls.certificateDays);
+    return !needsRenewal(current, authority, subject, layout.config.tls.certificateDays);
   };
   return Object.entries(leafCertificatesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
 }
@@ -203,16 +164,15 @@ export function dueLeafCertificates(layout: Layout): string[] {
 /**
  * Returns the names of the leaf certificates to issue: all of them if the `tls` settings differ from `before`. Adds
  * `sa` if the service account signing keys are missing. Returns none on a machine without replicas, which gets its
- * certificates from the other machines. Writes nothing.
+ * certificates from the other machines. Writes nothing, and throws if `checkAuthorities` finds a fault.
  */
-export function dueCertificates(layout: Layout, before = layout): string[] {
+export function dueCertificates(layout: Layout, before = layout, isRunning = false): string[] {
+  throwIfFault(checkAuthorities(layout, isRunning));
   if (layout.replicas.length === 0) return [];
   const dir = layout.pkiDir;
   const hasSameSettings = isDeepStrictEqual(before.config.tls, layout.config.tls);
   const leaves = hasSameSettings ? dueLeafCertificates(layout) : Object.keys(leafCertificatesOf(layout));
-  // a full disk or a power failure may have left sa.pub empty
-  const hasTokenKeys =
-    existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
+  const hasTokenKeys = existsSync(join(dir, 'sa.key')) && parsed(dir, 'sa.pub', createPublicKey) !== undefined;
   return hasTokenKeys ? leaves : [...leaves, 'sa'];
 }
 

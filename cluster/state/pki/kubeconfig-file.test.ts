@@ -7,7 +7,8 @@ import { parse } from 'yaml';
 import { systemClock } from '../../../base/clock.ts';
 import { layoutOf } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
-import { ensurePki, readPair } from './cluster-pki.ts';
+import { ensurePki } from './cluster-pki.ts';
+import { readPair } from './pem-files.ts';
 import { writeKubeconfig } from './kubeconfig-file.ts';
 
 void t.test('certificates that are not yet valid are replaced, and the kubeconfig is updated', async (t) => {

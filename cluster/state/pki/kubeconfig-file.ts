@@ -1,10 +1,9 @@
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
-import { readPair } from './cluster-pki.ts';
+import { readPair, readPkiFile } from './pem-files.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -32,7 +31,7 @@ export function kubeconfigFor(layout: Layout, name: string): string {
           name: cluster,
           cluster: {
             server: layout.balancerUrl,
-            'certificate-authority-data': base64(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8')),
+            'certificate-authority-data': base64(readPkiFile(layout.pkiDir, 'ca.crt')),
           },
         },
       ],
@@ -45,14 +44,23 @@ export function kubeconfigFor(layout: Layout, name: string): string {
   );
 }
 
+const textOf = ({ kubeconfig }: Layout): string => (existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '');
+
+/**
+ * False if the kubeconfig is missing or truncated. Our file ends with the context's user, and after an edit by kubectl
+ * with the key. Parsing the file would slow down `up`.
+ */
+export const hasWholeKubeconfig = (layout: Layout, text = textOf(layout)): boolean =>
+  [/\buser"?: \S+\s/, /\bclient-key-data"?: \S+\s/].every((line) => line.test(text));
+
 /** Writes the cluster's kubeconfig. Keeps a valid existing one, as users may have edited its namespace or contexts. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const { kubeconfig, balancerUrl, pkiDir } = layout;
-  const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));
+  const authority = base64(readPkiFile(pkiDir, 'ca.crt'));
   const { cert, key } = readPair(pkiDir, 'admin');
   const needed = [`server: ${balancerUrl}\n`, authority, base64(cert)];
-  const present = existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '';
-  if (!needed.every((part) => present.includes(part)))
+  const present = textOf(layout);
+  if (!hasWholeKubeconfig(layout, present) || !needed.every((part) => present.includes(part)))
     writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });
   // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
   else if (present.includes(base64(key))) {

@@ -3,7 +3,7 @@ import type { Log } from '../../../base/log.ts';
 import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
 import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
 import type { Layout } from '../layout/layout.ts';
-import type { CaName } from './cluster-pki.ts';
+import type { CaName } from './authorities.ts';
 import type { KeyPair } from './certificate.ts';
 
 /** Returns the paths of a certificate, its key and, if `ca` is given, the certificate of that CA. */
