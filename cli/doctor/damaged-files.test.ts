@@ -105,6 +105,9 @@ void t.test('a project keeps its cluster while any one link is left', async (t) 
     t.strictSame(seen, [dataDir, true, false], kept);
     linkTo(dataDir, folder);
   }
+  fs.rmSync(join(folder, 'cluster.json'));
+  fs.copyFileSync(join(dataDir, 'cluster.json'), join(folder, 'cluster.json'));
+  t.notOk(hasLostProject(dataDir), 'an editor has replaced a link with a file');
 });
 
 for (const [kind, damage] of Object.entries(damages)) {

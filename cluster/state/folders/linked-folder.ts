@@ -13,6 +13,10 @@ function targetOf(folder: string, name: string): string | undefined {
   }
 }
 
+/** Returns the folders into which the symlinks in `folder` point. */
+export const linkedFolders = (folder: string): string[] =>
+  namesIn(folder).flatMap((name) => targetOf(folder, name) ?? []);
+
 /**
  * If `cluster.json` in `folder` is a symlink, returns the folder that contains its target. If a project's `.kuorum` has
  * lost that symlink, any other one into a data folder serves instead.
@@ -20,9 +24,7 @@ function targetOf(folder: string, name: string): string | undefined {
 export function linkTarget(folder: string): string | undefined {
   const target = targetOf(folder, 'cluster.json');
   if (target !== undefined || basename(folder) !== '.kuorum' || existsSync(join(folder, 'cluster.json'))) return target;
-  return namesIn(folder)
-    .flatMap((name) => targetOf(folder, name) ?? [])
-    .find((each) => existsSync(join(each, 'origin.json')));
+  return linkedFolders(folder).find((each) => existsSync(join(each, 'origin.json')));
 }
 
 /** Returns the data folder. This is `folder` itself, unless it is a project's `.kuorum` that links to another one. */

@@ -4,7 +4,7 @@ import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-keys.ts';
-import { resolveDataDir } from '../folders/linked-folder.ts';
+import { linkedFolders, resolveDataDir } from '../folders/linked-folder.ts';
 
 /**
  * <data-dir>/origin.json: the project and configuration file of a cluster. Clusters created through the library or by
@@ -39,7 +39,8 @@ export function noteOrigin(dataDir: string, change: Origin): void {
 /** True if the cluster's project was deleted, or was moved and `kuorum up` has not run in the new place. */
 export function hasLostProject(dataDir: string): boolean {
   const { links } = originOf(dataDir);
-  return links !== undefined && !isSameFile(resolveDataDir(links), dataDir);
+  // check every symlink, because an editor may have replaced the one to cluster.json with a file
+  return links !== undefined && ![resolveDataDir(links), ...linkedFolders(links)].some((to) => isSameFile(to, dataDir));
 }
 
 /** If `folder` is a copy of another `.kuorum` and so links to the same data, returns the path of the original. */
