@@ -8,6 +8,7 @@ import type { Authorizer } from '../auth/authorizer.ts';
 import {
   type MemberIdentity,
   checkOwner,
+  explainForeignLog,
   identifyMember,
   keepRemoved,
   refuseIfRemoved,
@@ -133,7 +134,9 @@ class Member implements EtcdMember {
     this.#lessor = this.#makeLessor();
     this.#lessor.extendAll();
     this.#auth = await openAuthorizer(this.#options, this.#platform, this.#machine, () => this.#started.barrier.wait());
-    const node = await this.#platform.openRaft(this.#raftOptions(bootstrap));
+    const node = await this.#platform
+      .openRaft(this.#raftOptions(bootstrap))
+      .catch((error: unknown) => explainForeignLog(error, this.#machine.state, this.#options.dataDir));
     this.#node = node;
     void node.failed.then((error) => this.#failure.tell(error));
     this.#proposer.start(node);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { bytes } from '../testing/test-client.ts';
-import { start } from '../testing/test-membership.ts';
+import { grow, start } from '../testing/test-membership.ts';
 import { readSurvivor } from './member.ts';
 
 const copy = (from: string, to: string): void => cpSync(from, to, { recursive: true });
@@ -56,5 +56,18 @@ void t.test('readSurvivor reports damage if the member refuses to start with it'
       // a start may rebuild a lost store from the log
       if (read !== 'damaged') t.equal(read, started);
     }
+  }
+});
+
+void t.test('a member that joined later and lost its store counts as damaged, however often it starts', async (t) => {
+  const { cluster, client } = await start(t, 1);
+  const joined = await grow(cluster, client(0));
+  await Promise.all([cluster.stopMember(0), cluster.stopMember(joined)]);
+  const { dataDir } = cluster.optionsOf(joined);
+  remove(join(dataDir, 'store'));
+  cluster.change(joined, { initialClusterState: 'new' }); // as the replicas of `kuorum up` start
+  for (let round = 0; round < 2; round++) {
+    await t.rejects(cluster.startMember(joined), { name: 'DataLostError' });
+    await t.rejects(readSurvivor(dataDir, silentLog), { name: 'DataLostError' });
   }
 });

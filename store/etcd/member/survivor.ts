@@ -17,6 +17,7 @@ import { checkDataVersion } from '../state-machine/data-version.ts';
 import { identityKey, parseJson, removedKey } from '../state-machine/records.ts';
 import { type StoreState, loadState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
+import { explainForeignLog } from '../peers/member-identity.ts';
 import { noSink, applyEntry } from '../state-machine/apply-entry.ts';
 
 /** The contents of a stopped member's data directory, from which a cluster without a quorum can be recovered. */
@@ -78,7 +79,9 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
   checkDataVersion(dataDir);
   const { identity, state, isRejected } = await readStore(dataDir);
   const { memberId, clusterId } = identity;
-  const offline = await readOfflineLog(raftDir(dataDir), { nodeId: memberId, clusterId }, log);
+  const offline = await readOfflineLog(raftDir(dataDir), { nodeId: memberId, clusterId }, log).catch((error: unknown) =>
+    explainForeignLog(error, state, dataDir),
+  );
   await checkOfflineLog(raftDir(dataDir), offline, state.appliedIndex, log);
   const { mark, entries, hardState, lastIndex, confState } = offline;
   if (state.appliedIndex < mark.index && mark.kind !== 'boot') {

@@ -1,5 +1,6 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { WrongDataDirError } from '../../../raft/runtime/disk/disk-error.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Backend } from '../../backend/backend.ts';
 import {
@@ -23,6 +24,7 @@ import {
   rangeOf,
   removedKey,
 } from '../state-machine/records.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import type { Identity } from '../state-machine/identity.ts';
 
@@ -211,6 +213,15 @@ function ownMemberId(info: ClusterInfo, options: EtcdMemberOptions): string {
 
 class DataLostError extends Error {
   override name = 'DataLostError';
+}
+
+/**
+ * Rethrows an error from opening a log. A member that has lost its store derives its id from its flags, so it takes its
+ * own log for another member's if it joined later.
+ */
+export function explainForeignLog(error: unknown, { appliedIndex, mvcc }: StoreState, dataDir: string): never {
+  if (!(error instanceof WrongDataDirError) || appliedIndex > 0 || mvcc.revision > 1) throw error;
+  throw new DataLostError(`the store in ${dataDir} was lost, or the log is not this member's: ${error.message}`);
 }
 
 /**
