@@ -238,7 +238,7 @@ class HostedCluster implements HostCalls {
   }
 
   #connect(onWarning: (text: string) => void): KubeClient {
-    return adminClient(this.#createdLayout, [this.#createdLayout.balancerUrl], 'kuorum-library', onWarning);
+    return adminClient(this.#createdLayout, [this.#createdLayout.balancerUrl], 'kuorum-library', { onWarning });
   }
 
   get #createdLayout(): Layout {

@@ -41,7 +41,7 @@ async function perform(run: Run, step: SetUpStep): Promise<void> {
   }
   const objects = await readManifests([step.apply], progress);
   const connect = (warn: (text: string) => void) =>
-    adminClient(cluster.layout, [cluster.layout.balancerUrl], 'kuorum-chaos', warn);
+    adminClient(cluster.layout, [cluster.layout.balancerUrl], 'kuorum-chaos', { onWarning: warn });
   await applyObjects(connect, objects, progress);
   for (const { object } of objects) {
     const ready = `${object.kind.toLowerCase()}/${object.metadata.name}`;

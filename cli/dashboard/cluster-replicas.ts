@@ -26,6 +26,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
     storeBytes: dbSizeBytes,
     isCutOff,
     notes: stopReason === null ? problems : [stopReason],
+    ...(replica.damage?.repair && { repair: replica.damage.repair }),
   };
 }
 

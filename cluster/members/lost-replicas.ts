@@ -4,7 +4,7 @@ import { isMissing } from '../../base/files/is-missing.ts';
 import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
-import { notedDamageOf, stateOf } from '../processes/processes.ts';
+import { notedDamageOf, stateOf, stopReasonOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../state/layout/state.ts';
 import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
@@ -100,6 +100,18 @@ export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
 export function repairOf(layout: Layout, replica: string): string | undefined {
   if (needsRecovery(layout)) return 'kuorum recover';
   return canHeal(layout) ? undefined : `kuorum replace ${replica}`;
+}
+
+/**
+ * Returns why a stopped replica cannot start with its data, and the command that repairs it. That is null if its next
+ * start heals it. An old copy of a replica's folder may hold a removed member or another cluster, and does not heal.
+ */
+export function damageOf(layout: Layout, replica: string): { cause: string; repair: string | null } | null {
+  const cause = damagesOf(layout)[replica];
+  if (cause !== undefined) return { cause, repair: repairOf(layout, replica) ?? null };
+  const reason = replicaRoles(layout)[replica] === undefined ? stopReasonOf(layout, replica) : undefined;
+  const isForeign = /has been permanently removed|holds data of (cluster|member)/.test(reason ?? '');
+  return isForeign ? { cause: 'its data is not that of a current member', repair: `kuorum replace ${replica}` } : null;
 }
 
 /** Throws if so many replicas are damaged that none can be replaced. */

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { isMissing } from '../../base/files/is-missing.ts';
-import { counted } from '../../base/text/counted.ts';
+import { silentLog } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -11,7 +11,7 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
-import { type Layout, layoutOf } from '../state/layout/layout.ts';
+import { type Layout, type ReplicaPlace, layoutOf } from '../state/layout/layout.ts';
 import { everStarted, hasLog } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { runningComponents } from '../processes/processes.ts';
@@ -79,16 +79,27 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
  * Throws if a folder without cluster.json has the data of other replicas than the wanted ones. New, empty replicas
  * could outvote those.
  */
-function checkLeftReplicas(config: ClusterConfig): void {
-  const { dataDir, replicas } = config;
+async function checkLeftReplicas(config: ClusterConfig): Promise<void> {
+  const { dataDir } = config;
   const names = isMissing(dataDir) ? [] : readdirSync(dataDir).filter((name) => /^replica-\d+$/.test(name));
   const left = names.filter((name) => hasLog({ dir: join(dataDir, name) })).sort();
-  const wanted = layoutOf(config).replicas.map(({ name }) => name);
-  if (left.length === 0 || left.join() === wanted.sort().join()) return;
+  if (left.length === 0) return;
+  const { replicas } = layoutOf(config);
+  const port = (await portOfData(config, replicas[0])) ?? config.port;
+  if (left.join() === replicas.map(({ name }) => name).join() && port === config.port) return;
   throw new UserError(
-    `${join(dataDir, 'cluster.json')} is missing, and the folder has the data of ${left.join(', ')}, not of ${counted(replicas, 'replica')}. ` +
-      `Restore the file, or repeat the cluster's earlier settings, such as its port and --replicas ${left.length}. For an empty cluster, move the folder away`,
+    `${join(dataDir, 'cluster.json')} is missing, and the data of ${left.join(', ')} does not fit these settings. ` +
+      `Restore the file, or repeat the earlier settings, with --replicas ${left.length} --port ${port}. For an empty cluster, move the folder away`,
   );
+}
+
+/** Returns the cluster's port according to a replica's data; undefined if the data cannot be read. */
+async function portOfData({ port }: ClusterConfig, replica: ReplicaPlace | undefined): Promise<number | undefined> {
+  if (replica === undefined) return undefined;
+  const { readSurvivor } = await import('../../store/etcd/member/member.ts');
+  const found = await readSurvivor(replica.dir, silentLog).catch(() => undefined);
+  const url = found?.members.get(found.memberId)?.peerUrls[0];
+  return url === undefined ? undefined : port + Number(new URL(url).port) - replica.peerPort;
 }
 
 /**

@@ -5,10 +5,11 @@ import { noteOldSettings, noteStart } from '../processes/processes.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { valuesOf } from '../state/config/config-keys.ts';
 import { layoutOf } from '../state/layout/layout.ts';
+import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { observe } from './observe.ts';
 import { plan } from './plan.ts';
 
-void t.test('a plan lists a setting as pending only while a component still uses an old value', (t) => {
+void t.test('a plan lists a setting as pending only while a component still uses an old value', async (t) => {
   const dataDir = t.testdir();
   const layoutWith = (seconds: number) =>
     layoutOf({ ...parseClusterConfig(`{replicas: 1, timeouts: {lease: ${seconds}s}}`, 'c'), dataDir });
@@ -16,6 +17,7 @@ void t.test('a plan lists a setting as pending only while a component still uses
   const inUse = new Map<string, number>();
   let stored = layoutWith(5);
   mkdirSync(stored.runDir, { recursive: true });
+  await ensurePki(stored, false);
   for (let round = 0; round < 40; round++) {
     const seconds = 5 + random.below(3);
     const wanted = layoutWith(seconds);
@@ -29,5 +31,4 @@ void t.test('a plan lists a setting as pending only while a component still uses
       inUse.set(component, seconds);
     }
   }
-  t.end();
 });

@@ -21,11 +21,14 @@ const fullCause = bad('is full', `NOSPACE: ${fullStoreText}.`, `${fullStoreAdvic
 const corruptCause = (alarm: string): Cause =>
   bad('refuses writes', `CORRUPT: ${corruptStoreText}.`, `${corruptStoreAdvice(alarm)}.`);
 
-function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {
-  const why = notes.join('; ');
-  const command = (verb: string): string => `Run \`kuorum ${verb} ${name}\`${machine ? ` on ${machine}` : ''}.`;
+function causeOf({ name, health, notes, isCutOff, machine, repair }: ReplicaView): Cause | undefined {
+  const why = notes.length === 0 ? '' : notes.join('; ').replace(/\.?$/, '.');
+  const run = (line: string): string => `Run \`${line}\`${machine ? ` on ${machine}` : ''}.`;
+  const command = (verb: string): string => run(`kuorum ${verb} ${name}`);
   if (health === 'stopped') {
-    return { id: health, level: 'bad', what: 'does not run', why: `It was ${why}.`, advice: command('start') };
+    const advice = repair === undefined ? command('start') : run(repair);
+    const story = why.startsWith('ended') ? `It ${why}` : `It was ${why}`;
+    return { id: health, level: 'bad', what: 'does not run', why: story, advice };
   }
   if (isCutOff) {
     const advice = `Reconnect it on the Replicas page, or with \`kuorum stop ${name}\` and \`kuorum start ${name}\`.`;

@@ -15,6 +15,8 @@ export interface ReplicaView {
   readonly machine?: string | undefined;
   /** why the replica is not running, or the problems that it reports */
   readonly notes: readonly string[];
+  /** the command that repairs its data, if a start would fail */
+  readonly repair?: string;
 }
 
 export interface Election {

@@ -74,7 +74,7 @@ void t.test('up, why and doctor name a policy that refuses the writes of nodes a
   const said = async (...words: string[]) => Object.values(await cluster.tryRun(...words)).join();
   t.match(await said('up', '--detach'), /node-1 cannot start, because writes of its Node are refused: .*'mistake'/);
   const blocked = /kube-scheduler[^]*rites of its Lease are refused \(.*'mistake'/;
-  await eventually('why names the policy', async () => blocked.test(await said('why')), 120_000);
+  t.match(await said('why'), blocked);
   t.match(await said('doctor'), blocked);
   for (const kind of Object.keys(objects)) t.equal((await ask('DELETE', `${admission}/${kind}/mistake`)).status, 200);
   await eventually('the cluster heals', async () => (await cluster.tryRun('why')).code === 0, 120_000);

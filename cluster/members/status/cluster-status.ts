@@ -23,7 +23,7 @@ import { runtimeNoteOf } from '../../processes/runtime/choose-runtime.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../damage.ts';
 import type { Healing } from '../damage.ts';
-import { damagesOf, repairOf } from '../lost-replicas.ts';
+import { damageOf } from '../lost-replicas.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
@@ -190,7 +190,6 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
   const isOwn = hasOwnStore(layout.config);
-  const cause = process.state === 'stopped' ? damagesOf(layout)[replica.name] : undefined;
   let member: MemberDescription | undefined;
   if (process.state === 'running') {
     const [description, apiProblem] = await Promise.all([
@@ -215,7 +214,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
-    damage: cause === undefined ? null : { cause, repair: repairOf(layout, replica.name) ?? null },
+    damage: process.state === 'stopped' ? damageOf(layout, replica.name) : null,
     ...((role === 'joins' || role === 'leaves') && { change: role }),
     ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
     role: member?.role ?? null,

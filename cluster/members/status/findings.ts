@@ -21,7 +21,7 @@ import { everyComponent, stateOf, stopReasonOf } from '../../processes/processes
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
-import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
+import { damageOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
 import { missingMajority } from '../majority.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
@@ -126,7 +126,6 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
   const states = components.map((component) => stateOf(layout, component));
   const findings: Finding[] = [];
-  const damages = damagesOf(layout);
   const roles = replicaRoles(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   const isStarted = states.some(({ state }) => state !== 'stopped');
@@ -137,8 +136,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     if (state === 'paused') findings.push(halted('processes', `${name} is paused`, resumeCommand(component)));
     const isRemoved = state === 'stopped' && roles[component] === 'removed';
     const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
-    const start =
-      (component in damages && repairOf(layout, component)) || `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
+    const start = damageOf(layout, component)?.repair ?? `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
     else if (reason !== undefined && isStarted && ownComponents(layout).includes(component)) {
       findings.push(halted('processes', `${name} is not running: ${reason}`, start));

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { ApiError } from '../../../client/types.ts';
-import { abandonedLease, deniedLoops, refusedLoops } from './stalled-loops.ts';
+import { abandonedLease, deniedLoops } from './stalled-loops.ts';
 
 void t.test('abandonedLease reports only a long Lease that a stranger holds and does not renew', (t) => {
   const repairs = (holderIdentity: string, leaseDurationSeconds: number, ageSeconds: number): string[] => {
@@ -20,7 +20,7 @@ void t.test('deniedLoops reports the loops of replicas that no role allows to wo
   const denied = async (status: object | undefined, scheduler = 'replica-1_a'): Promise<string[]> => {
     const request = <T>(): Promise<T> =>
       status ? Promise.resolve({ status } as T) : Promise.reject(new Error('down'));
-    const loops = await deniedLoops({ request }, { 'kube-scheduler': scheduler }, ['replica-1']);
+    const loops = await deniedLoops(() => ({ request }), { 'kube-scheduler': scheduler }, ['replica-1']);
     return loops.map(({ name }) => name);
   };
   t.strictSame(await denied({ allowed: false }), ['kube-controller-manager', 'kube-scheduler']);
@@ -30,22 +30,20 @@ void t.test('deniedLoops reports the loops of replicas that no role allows to wo
   t.strictSame(await denied(undefined), [], 'no answer');
 });
 
-void t.test('refusedLoops reports a free Lease whose dry run admission refuses', async (t) => {
-  const count = async (spec: object | undefined, writeCode: number): Promise<number> => {
-    const request = async <T>(method: string, path: string): Promise<T> => {
-      if (method === 'GET' && spec === undefined) throw new ApiError(404, 'NotFound', 'not found');
-      if (method === 'GET') return { spec } as T;
-      t.match(path, /\?dryRun=All$/);
-      if (writeCode >= 400) throw new ApiError(writeCode, '', 'no');
-      return {} as T;
-    };
-    return (await refusedLoops({ request }, 20_000)).length;
+void t.test('deniedLoops reports a loop whose own user may not write its Lease', async (t) => {
+  const blocked = async (hasLease: boolean, writeCode: number): Promise<string[]> => {
+    const clientAs = (user?: string) => ({
+      async request<T>(method: string, path: string): Promise<T> {
+        if (method === 'GET' && !hasLease) throw new ApiError(404, 'NotFound', 'not found');
+        if (method === 'GET' || user === undefined) return { status: { allowed: true } } as T;
+        t.match(`${method} ${path}`, hasLease ? /^PUT .*\?dryRun=All$/ : /^POST .*\?dryRun=All$/);
+        if (user === 'system:kube-scheduler') throw new ApiError(writeCode, '', 'no');
+        return {} as T;
+      },
+    });
+    return (await deniedLoops(clientAs, {}, [])).map(({ name }) => name);
   };
-  const held = { holderIdentity: 'replica-1_a', renewTime: new Date(0).toISOString(), leaseDurationSeconds: 30 };
-  t.equal(await count(held, 403), 0, 'its holder may write, although we may not');
-  t.equal(await count({ ...held, leaseDurationSeconds: 15 }, 403), 2, 'expired');
-  t.equal(await count({ ...held, holderIdentity: '' }, 422), 2, 'released');
-  t.equal(await count(undefined, 403), 2, 'missing');
-  t.equal(await count(undefined, 201), 0);
-  t.equal(await count({}, 409), 0, 'a replica has just taken it');
+  t.strictSame(await blocked(true, 422), ['kube-scheduler']);
+  t.strictSame(await blocked(false, 403), ['kube-scheduler']);
+  t.strictSame(await blocked(true, 409), [], 'its holder has just renewed it');
 });

@@ -1,6 +1,5 @@
 import type { SubjectAccessReview } from '../../../api/types/authorization-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
-import { systemClock } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -38,6 +37,7 @@ export function abandonedLease({ metadata, spec }: Lease, replicas: readonly str
   return [{ name, why, repair: `kubectl -n kube-system delete lease ${name}` }];
 }
 
+type Requester = Pick<KubeClient, 'request'>;
 type Leaders = Readonly<Record<string, string>>;
 
 /** For each control loop, one request that it cannot work without. */
@@ -46,65 +46,75 @@ const vitalRequests = [
   { name: 'kube-scheduler', verb: 'create', resource: 'pods', subresource: 'binding', text: 'bind pods to nodes' },
 ] as const;
 
-/** Reports the control loops that the API server denies their work. Skips those that another program has taken over. */
-export async function deniedLoops(
-  client: Pick<KubeClient, 'request'>,
-  leaders: Leaders,
-  replicas: readonly string[],
-): Promise<StalledLoop[]> {
+type Loop = (typeof vitalRequests)[number];
+
+/** Reports a control loop that no role allows to work. */
+async function denialOf(client: Requester, { name, text, ...resourceAttributes }: Loop): Promise<StalledLoop[]> {
   const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
-  const own = vitalRequests.filter(({ name }) => !leaders[name] || isReplica(leaders[name], replicas));
-  const answers = own.map(async ({ name, text, ...resourceAttributes }) => {
-    const spec = { user: `system:${name}`, groups: ['system:authenticated'], resourceAttributes };
-    const review = await client
-      .request<SubjectAccessReview>('POST', path, { spec }, timeoutSignal(askTimeoutMs))
-      .catch(() => undefined);
-    // RBAC never sets `denied`; a restart would not change the verdict of a webhook
-    if (review?.status === undefined || review.status.allowed || review.status.denied === true) return [];
-    const why = `no role allows ${spec.user} to ${text}. A restart restores the default roles and bindings`;
-    return [{ name, why, repair: 'kuorum down && kuorum up' }];
-  });
-  return (await Promise.all(answers)).flat();
+  const spec = { user: `system:${name}`, groups: ['system:authenticated'], resourceAttributes };
+  const review = await client
+    .request<SubjectAccessReview>('POST', path, { spec }, timeoutSignal(askTimeoutMs))
+    .catch(() => undefined);
+  // RBAC never sets `denied`; a restart would not change the verdict of a webhook
+  if (review?.status === undefined || review.status.allowed || review.status.denied === true) return [];
+  const why = `no role allows ${spec.user} to ${text}. A restart restores the default roles and bindings`;
+  return [{ name, why, repair: 'kuorum down && kuorum up' }];
 }
 
 const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const listAdmission =
   'kubectl get -A quota,validatingadmissionpolicybindings,validatingwebhookconfigurations,mutatingwebhookconfigurations';
 
-const isHeld = ({ spec }: Lease, nowMs: number): boolean =>
-  Boolean(spec?.holderIdentity) && Date.parse(spec?.renewTime ?? '') + (spec?.leaseDurationSeconds ?? 0) * 1000 > nowMs;
-
-/** Reports the control loops whose Lease is free, but cannot be taken because admission refuses the write. */
-export async function refusedLoops(client: Pick<KubeClient, 'request'>, nowMs: number): Promise<StalledLoop[]> {
+/** Writes a control loop's Lease in a dry run, and reports a refusal. `client` acts as the loop's user. */
+async function refusalOf(client: Requester, { name }: Loop): Promise<StalledLoop[]> {
   const request = (method: string, path: string, lease?: Lease): Promise<Lease> =>
     client.request(method, leasesPath + path, lease, timeoutSignal(askTimeoutMs));
-  const answers = vitalRequests.map(async ({ name }) => {
-    try {
-      const lease = await ifFound(request('GET', `/${name}`));
-      if (lease === undefined) await request('POST', '?dryRun=All', { metadata: { name } });
-      else if (!isHeld(lease, nowMs)) await request('PUT', `/${name}?dryRun=All`, lease);
-      return [];
-    } catch (error) {
-      if (!isRefusedWrite(error)) return [];
-      const why = `writes of its Lease are refused (${error.message}). Change or delete the object that refuses them`;
-      return [{ name, why, repair: listAdmission }];
-    }
+  const lease = await ifFound(request('GET', `/${name}`)).catch(() => null);
+  if (lease === null) return [];
+  try {
+    if (lease === undefined) await request('POST', '?dryRun=All', { metadata: { name } });
+    else await request('PUT', `/${name}?dryRun=All`, lease);
+    return [];
+  } catch (error) {
+    if (!isRefusedWrite(error)) return [];
+    const why = `writes of its Lease are refused (${error.message}). Change or delete the object that refuses them`;
+    return [{ name, why, repair: listAdmission }];
+  }
+}
+
+/**
+ * Reports the control loops that roles or admission keep from working. Skips those that another program has taken over.
+ * `clientAs` returns a client that acts as a user, or as the admin.
+ */
+export async function deniedLoops(
+  clientAs: (user?: string) => Requester,
+  leaders: Leaders,
+  replicas: readonly string[],
+): Promise<StalledLoop[]> {
+  const own = vitalRequests.filter(({ name }) => !leaders[name] || isReplica(leaders[name], replicas));
+  const answers = own.map(async (loop) => {
+    const denied = await denialOf(clientAs(), loop);
+    return denied.length > 0 ? denied : refusalOf(clientAs(`system:${loop.name}`), loop);
   });
   return (await Promise.all(answers)).flat();
 }
 
-/** Adds the denied and refused loops to those of a status. `status` itself omits them, because programs poll it. */
+/** Adds the denied loops to those of a status. `status` itself omits them, because programs poll it. */
 export async function stalledLoops(
   layout: Layout,
   { leaders, stalled = [] }: { readonly leaders: Leaders | null; readonly stalled?: readonly StalledLoop[] },
 ): Promise<StalledLoop[]> {
   if (leaders === null) return [];
-  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-status');
+  const clients: KubeClient[] = [];
+  const clientAs = (user?: string): KubeClient => {
+    const client = adminClient(layout, [layout.balancerUrl], 'kuorum-status', user ? { impersonate: { user } } : {});
+    clients.push(client);
+    return client;
+  };
   const replicas = everyPlace(layout).map(({ name }) => name);
   try {
-    const more = await Promise.all([deniedLoops(client, leaders, replicas), refusedLoops(client, systemClock.nowMs())]);
-    return [...stalled, ...more.flat()];
+    return [...stalled, ...(await deniedLoops(clientAs, leaders, replicas))];
   } finally {
-    await client.close();
+    await Promise.all(clients.map((client) => client.close()));
   }
 }

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { DiskError } from '../../../raft/runtime/disk/disk-error.ts';
+import { ApiError } from '../../../client/types.ts';
 import { UserError } from '../../../base/user-error.ts';
 
 /** Explanations of the operating system's error codes for files and folders, with the next step for the user. */
@@ -78,5 +79,6 @@ export const explainSystemErrors = (message: string): string =>
 /** Returns the text of an error for the user. It has a stack trace only if this program may be at fault. */
 export function readableErrorText(error: unknown): string {
   if (error instanceof UserError) return explainSystemErrors(error.message);
+  if (error instanceof ApiError) return error.message;
   return machineErrorText(error) ?? (error instanceof Error ? (error.stack ?? error.message) : messageOf(error));
 }

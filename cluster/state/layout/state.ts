@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { stampOf } from '../../../base/files/file-stamp.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -178,7 +179,8 @@ export function findState(folder: string): Layout | undefined {
 export function loadState(dataDir: string): Layout {
   const layout = findState(dataDir);
   if (layout === undefined) {
-    const why = suggestFolder(dataDir);
+    const hasReplicas = existsSync(join(dataDir, 'replica-1', 'raft'));
+    const why = hasReplicas ? 'its cluster.json is missing, but its data is there' : suggestFolder(dataDir);
     const where = why === undefined ? '' : ` (${why})`;
     throw new UserError(
       `no cluster in ${dataDir}${where}; start one with \`kuorum up\`, or name the folder of an existing one with --data-dir (\`kuorum list\` shows them)`,

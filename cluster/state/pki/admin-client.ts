@@ -1,5 +1,5 @@
 import { createKubeClient } from '../../../client/kube-client.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import type { ClientConfig, KubeClient } from '../../../client/types.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from './pem-files.ts';
 
@@ -10,12 +10,12 @@ export const adminClient = (
   { pkiDir }: Pick<Layout, 'pkiDir'>,
   servers: readonly string[],
   userAgent: string,
-  onWarning?: (text: string) => void,
+  more: Pick<ClientConfig, 'onWarning' | 'impersonate'> = {},
 ): KubeClient =>
   createKubeClient({
     servers,
     ca: readPkiFile(pkiDir, 'ca.crt'),
     ...readPair(pkiDir, 'admin'),
     userAgent,
-    onWarning,
+    ...more,
   });
