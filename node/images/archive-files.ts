@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -86,13 +87,14 @@ class FolderFiles extends Files {
 /**
  * Unpacks all entries of a tar archive into a single file, and remembers the offset of each.
  * Entry names never become paths on disk, so path traversal is impossible, and no file is created per entry.
+ * The file is deleted while it is open, so a killed process leaves nothing behind.
  */
 class UnpackedFiles extends Files {
-  readonly #file: string;
-  readonly #extents = new Map<string, Extent>();
+  readonly #file: FileHandle;
+  readonly #extents = new Map<string, Omit<Extent, 'file'>>();
   readonly #links = new Map<string, string>();
 
-  constructor(path: string, file: string) {
+  constructor(path: string, file: FileHandle) {
     super(path);
     this.#file = file;
   }
@@ -110,7 +112,7 @@ class UnpackedFiles extends Files {
         if (type === '2') this.#links.set(name, clean(join('/', name, '..', linkPath)));
         if (type === '1') this.#links.set(name, clean(linkPath));
         left = type === '0' ? size : 0;
-        if (type === '0') this.#extents.set(name, { file: this.#file, start, size });
+        if (type === '0') this.#extents.set(name, { start, size });
         start += left;
       },
       content: (part) => {
@@ -119,27 +121,27 @@ class UnpackedFiles extends Files {
         if (bytes.length > 0) parts.push(bytes);
       },
     });
-    const file = await open(this.#file, 'wx');
     try {
       for await (const chunk of await decompressed(source)) {
         parser.push(chunk as Buffer);
-        if (parts.length > 0) await file.writeFile(Buffer.concat(parts.splice(0)));
+        if (parts.length > 0) await this.#file.writeFile(Buffer.concat(parts.splice(0)));
       }
       parser.end();
     } finally {
       source.destroy();
-      await file.close();
     }
   }
 
   protected async locate(path: string): Promise<Extent | undefined> {
     let name = clean(path);
     for (let i = 0; i < linksMax; i++) name = this.#links.get(name) ?? name;
-    return this.#extents.get(name);
+    const extent = this.#extents.get(name);
+    // each stream opens the file anew, because a destroyed stream closes its descriptor
+    return extent && { file: `/proc/self/fd/${this.#file.fd}`, ...extent };
   }
 
   close(): Promise<void> {
-    return rm(this.#file, { force: true });
+    return this.#file.close();
   }
 }
 
@@ -158,8 +160,10 @@ async function openPath(path: string, workFolder: string): Promise<ArchiveFiles>
 }
 
 async function unpacked(path: string, source: Readable, workFolder: string): Promise<ArchiveFiles> {
-  const files = new UnpackedFiles(path, join(workFolder, randomBytes(8).toString('hex')));
+  const temporary = join(workFolder, randomBytes(8).toString('hex'));
+  const files = new UnpackedFiles(path, await open(temporary, 'wx'));
   try {
+    await rm(temporary, { force: true });
     await files.unpack(source);
     return files;
   } catch (error) {

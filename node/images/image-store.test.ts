@@ -326,6 +326,17 @@ void t.test('prune deletes the remains of interrupted pulls, but not the files o
   t.strictSame(await readdir(incoming ?? ''), ['growing']);
 });
 
+void t.test('a running load has no file in the store that a kill would leave behind', async (t) => {
+  const root = t.testdir();
+  const store = await ImageStore.open(root);
+  const archive = dockerArchive([{ image: makeImage([['a']]), tags: ['app'] }]);
+  async function* chunks(): AsyncGenerator<Buffer> {
+    yield archive;
+    t.strictSame(await readdir(join(root, 'incoming')), []);
+  }
+  await store.load(Readable.from(chunks()));
+});
+
 void t.test('load refuses an archive with too many entries of any kind, and leaves no files behind', async (t) => {
   const root = t.testdir();
   const store = await ImageStore.open(root);
