@@ -29,6 +29,8 @@ void t.test(
     const paths = Object.keys(images).map((name) => join(root, name));
     for (const [name, image] of Object.entries(images))
       await writeLayout(join(root, name), [pointerTo(image, named(name))], [image]);
+    await run('tar', ['-C', join(root, 'dense'), '-cf', join(root, 'dense.tar'), '.']);
+    paths.unshift(join(root, 'dense.tar'));
     const registry = await startRegistry();
     t.teardown(() => registry.close());
     registry.putImage('dense', images.dense);
@@ -38,6 +40,7 @@ void t.test(
     const load = [process.execPath, '--import', 'tsx', program, '/mnt/store', ...paths, ...names];
     const { stdout } = await run('unshare', [...namespaces, 'sh', '-c', `${mount} && exec "$@"`, 'sh', ...load]);
     t.strictSame(stdout.trim().split('\n'), [
+      'no-space 0 0 0',
       'no-space 1 0 0',
       'no-space 1 0 0',
       'loaded 2 0 0',

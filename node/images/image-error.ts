@@ -25,9 +25,9 @@ export class ImageError extends Error {
   }
 }
 
-/** Converts a disk-full error to an ImageError, and returns other errors unchanged. */
-export function asImageError(error: unknown): unknown {
+/** Converts a disk-full error to an ImageError that names the store's folder, and returns other errors unchanged. */
+export function asImageError(error: unknown, store: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'ENOSPC' && code !== 'EDQUOT') return error;
-  return new ImageError('no-space', `no space left for images: ${message}`, { cause: error });
+  return new ImageError('no-space', `no space left for images in ${store}: ${message}`, { cause: error });
 }

@@ -2,7 +2,7 @@ import { access, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { writeWhole } from '../../base/files/write-whole.ts';
-import { openArchive } from './archive-files.ts';
+import { type ArchiveFiles, openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { digestOf, hexOf, isDigest } from './digest.ts';
 import { eachAtMost } from './each-at-most.ts';
@@ -160,8 +160,9 @@ export class ImageStore {
    * Archives may be compressed. If there is only one image, it also gets the name `name`.
    */
   async load(source: string | Readable, name?: string): Promise<StoredImage[]> {
-    const files = await openArchive(source, join(this.folder, 'incoming'));
+    let files: ArchiveFiles | undefined;
     try {
+      files = await openArchive(source, join(this.folder, 'incoming'));
       const contents = await imagesIn(files, this.#platform);
       const more = name === undefined || contents.length > 1 ? [] : [nameOf(parseReference(name))];
       const loaded: StoredImage[] = [];
@@ -172,9 +173,9 @@ export class ImageStore {
       }
       return loaded;
     } catch (error) {
-      throw asImageError(error);
+      throw asImageError(error, this.folder);
     } finally {
-      await files.close();
+      await files?.close();
     }
   }
 

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
@@ -181,7 +181,7 @@ export class LayerStore {
       await syncDirectory(this.#folder);
     } catch (error) {
       await this.#removeTree(temporary);
-      throw asImageError(error);
+      throw asImageError(error, dirname(this.#folder));
     }
   }
 

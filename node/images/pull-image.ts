@@ -48,7 +48,7 @@ export async function pullImage<Stored>(
       report = new ProgressReport(folder, image.label, await missingBytes(image, target));
       return await target.add(image);
     } catch (error) {
-      throw asImageError(error);
+      throw asImageError(error, folder);
     } finally {
       await report?.end();
       await client.close();
