@@ -1,4 +1,4 @@
-import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -117,6 +117,21 @@ void t.test('list, remove and prune print image names, and prune keeps the image
     (await loadedIn(store)).map(({ names }) => names),
     [['docker.io/library/used:1']],
   );
+});
+
+void t.test('list names a damaged image and its file, and remove takes several names of that image', async (t) => {
+  const root = setup(t);
+  for (const tag of ['app:1', 'app:2']) {
+    await writeFile(join(root, 'app.tar'), archiveOf(tag, 'app'));
+    await printedBy(load([join(root, 'app.tar')]));
+  }
+  const [id = ''] = await readdir(join(root, 'store/blobs'));
+  const file = join(root, 'store/blobs', id);
+  await writeFile(file, '{');
+  const warnings = t.capture(process.stderr, 'write', () => true);
+  t.match(await printedBy(list(undefined)), /^NAME.*\nkuorum.dev\/hello.*\n$/);
+  t.match(warnings.args().join(), `the image app:1, app:2 is damaged: ${file} is`);
+  t.equal(await printedBy(remove(['app:1', 'app:2'])), 'Removed app:1, app:2\n');
 });
 
 void t.test('load and remove skip a damaged multi-machine cluster, with a warning', async (t) => {

@@ -1,6 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { ImageError } from '../../node/images/image-error.ts';
+import type { NamedImage } from '../../node/images/image-records.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import type { StoredImage } from '../../node/images/image-store.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
@@ -17,7 +18,7 @@ import { ProgressLine } from '../progress-line.ts';
 
 const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\n`);
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
-const nameOf = ({ names, id }: StoredImage): string => names.map(shortName).join(', ') || shortId(id);
+const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);
 
 /** Opens the image store, and shows its errors to the user without a stack trace. */
 async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
@@ -68,7 +69,7 @@ export async function loadShared(name: string): Promise<void> {
   await withStore((store) => store.load(process.stdin, name || undefined));
 }
 
-async function stopSharing(images: readonly StoredImage[]): Promise<void> {
+async function stopSharing(images: readonly NamedImage[]): Promise<void> {
   const clusters = linkedClusters(warn);
   if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
@@ -104,7 +105,15 @@ export async function pull(names: readonly string[]): Promise<void> {
 /** `kuorum image list` */
 export async function list(output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`--output must be json, not "${output}"`);
-  const images = await withStore((store) => store.list());
+  const images = await withStore(async (store) => {
+    const all = await store.list();
+    for (const image of await store.damaged()) {
+      warn(
+        `the image ${nameOf(image)} is damaged: ${image.path} is missing or incomplete. Load or pull the image again`,
+      );
+    }
+    return all;
+  });
   if (output === 'json') {
     print(JSON.stringify(images, ['id', 'names', 'digests', 'sizeBytes', 'isInUse'], 2));
     return;
@@ -124,10 +133,12 @@ export async function list(output: string | undefined): Promise<void> {
 /** `kuorum image remove` */
 export async function remove(references: readonly string[]): Promise<void> {
   await withStore(async (store) => {
-    for (const reference of references) {
-      const image = await store.resolve(reference);
-      if (image === undefined) throw new UserError(`no image ${reference}; kuorum image list shows all images`);
-      await store.remove(reference);
+    // find all images first, because a removal also takes the other names of an image
+    const images = await Promise.all(references.map((reference) => store.find(reference)));
+    for (const [i, image] of images.entries()) {
+      if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);
+      if (images.findIndex((other) => other?.id === image.id) < i) continue;
+      await store.remove(image.id);
       await stopSharing([image]);
       print(`Removed ${nameOf(image)}`);
     }

@@ -8,10 +8,10 @@ import { promisify } from 'node:util';
 import { print } from '../../base/print.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { forgetArchives, shareArchive } from '../../cluster/machines/machines.ts';
-import type { StoredImage } from '../../node/images/image-store.ts';
+import type { NamedImage } from '../../node/images/image-records.ts';
 import type { ImageSource } from './image-source.ts';
 
-const namesOf = (images: readonly StoredImage[]): string[] =>
+const namesOf = (images: readonly NamedImage[]): string[] =>
   images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
 
 async function asFile({ content, done }: ImageSource, file: string): Promise<string> {
@@ -25,7 +25,7 @@ async function asFile({ content, done }: ImageSource, file: string): Promise<str
 export async function loadAndShare(
   clusters: readonly Layout[],
   source: ImageSource,
-  load: (source: ImageSource) => Promise<StoredImage[]>,
+  load: (source: ImageSource) => Promise<NamedImage[]>,
 ): Promise<void> {
   const folder = await mkdtemp(join(clusters[0]!.runDir, 'image-'));
   try {
@@ -39,6 +39,6 @@ export async function loadAndShare(
 }
 
 /** Stops offering these images to machines that join the clusters later. */
-export function stopSharing(clusters: readonly Layout[], images: readonly StoredImage[]): void {
+export function stopSharing(clusters: readonly Layout[], images: readonly NamedImage[]): void {
   for (const layout of clusters) forgetArchives(layout, namesOf(images));
 }

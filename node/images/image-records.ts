@@ -2,7 +2,8 @@ import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
-import { digestOf, hexOf } from './digest.ts';
+import { objectIn } from '../../base/json-object.ts';
+import { digestOf, hexOf, isDigest } from './digest.ts';
 
 /** Records that an image has a name, or that a container uses the image. */
 export interface ImageRecord {
@@ -14,6 +15,23 @@ export interface ImageRecord {
   /** in a container's record: the data folder of the node that runs the container */
   readonly holder?: string;
 }
+
+export interface NamedImage {
+  /** the digest of the config, as in Docker and containerd */
+  readonly id: string;
+  /** `docker.io/library/nginx:1.27` */
+  readonly names: readonly string[];
+  /** `docker.io/library/nginx@sha256:…` */
+  readonly digests: readonly string[];
+}
+
+export function namedImage(id: string, records: readonly ImageRecord[]): NamedImage {
+  const all = records.filter(({ image, name }) => image === id && !isDigest(name)).map(({ name }) => name);
+  const names = all.filter((name) => !name.includes('@')).sort();
+  return { id, names, digests: all.filter((name) => name.includes('@')).sort() };
+}
+
+export const idsIn = (records: readonly ImageRecord[]): Set<string> => new Set(records.map(({ image }) => image));
 
 /** The coarsest mtime resolution of file systems. Two changes within this time may get the same mtime. */
 const sameTimeMs = 2000;
@@ -37,9 +55,8 @@ export class ImageRecords {
 
   async #read(path: string): Promise<ImageRecord | undefined> {
     try {
-      const text = await readFile(path, 'utf8');
-      // a power failure may leave an empty file if records are not durable
-      return text === '' ? undefined : (JSON.parse(text) as ImageRecord);
+      // an empty or cut record counts as absent. A power failure may leave one if records are not durable
+      return objectIn(await readFile(path, 'utf8')) as ImageRecord | undefined;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;

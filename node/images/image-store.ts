@@ -1,17 +1,17 @@
-import { access, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { access, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { writeWhole } from '../../base/files/write-whole.ts';
 import { type ArchiveFiles, openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
-import { digestOf, hexOf, isDigest } from './digest.ts';
+import { ConfigStore } from './config-store.ts';
+import { digestOf, isDigest } from './digest.ts';
 import { eachAtMost } from './each-at-most.ts';
 import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from './hello/hello-image.ts';
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import { ImageRecords } from './image-records.ts';
-import type { ImageRecord } from './image-records.ts';
+import { ImageRecords, idsIn, namedImage } from './image-records.ts';
+import type { ImageRecord, NamedImage } from './image-records.ts';
 import { makeStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
@@ -29,13 +29,7 @@ import type { PullAuth } from './registry/settings.ts';
 import { findRights } from './unpack-rights.ts';
 import type { UnpackRights } from './unpack-rights.ts';
 
-export interface StoredImage {
-  /** the digest of the config, as in Docker and containerd */
-  readonly id: string;
-  /** `docker.io/library/nginx:1.27` */
-  readonly names: readonly string[];
-  /** `docker.io/library/nginx@sha256:…` */
-  readonly digests: readonly string[];
+export interface StoredImage extends NamedImage {
   readonly sizeBytes: number;
   /** the layers' folders (overlayfs `lowerdir`), the lowest first. None occurs twice, because overlayfs refuses that */
   readonly layers: readonly string[];
@@ -81,10 +75,14 @@ function asId(reference: string): string | undefined {
   return isDigest(id) ? id : undefined;
 }
 
-/** Stores container images in one folder, which the processes of all of a user's nodes and clusters share. */
+/**
+ * Stores container images in one folder, which the processes of all of a user's nodes and clusters share.
+ * A missing, empty or cut file affects only the images that it belongs to, and adding them again repairs it.
+ */
 export class ImageStore {
   readonly folder: string;
   readonly #platform: Platform;
+  readonly #configs: ConfigStore;
   readonly #layers: LayerStore;
   readonly #names: ImageRecords;
   readonly #uses: ImageRecords;
@@ -109,6 +107,7 @@ export class ImageStore {
     this.#platform = platform ?? thisPlatform();
     const rules = { ...defaultRules, ...rights, ...layerRules };
     this.keepsOwnership = rules.keepsOwnership;
+    this.#configs = new ConfigStore(join(folder, 'blobs'));
     this.#layers = new LayerStore(join(folder, 'layers'), join(folder, 'leases'), rules);
     this.#names = new ImageRecords(join(folder, 'names'), true);
     this.#uses = new ImageRecords(join(folder, 'uses'), false);
@@ -144,15 +143,27 @@ export class ImageStore {
 
   async list(): Promise<StoredImage[]> {
     await this.resolve(helloName);
-    return this.#list();
+    const records = await this.#names.list();
+    const used = idsIn(await this.#uses.list());
+    const images = await Promise.all([...idsIn(records)].map((id) => this.#image(id, records, used)));
+    return images.filter((image) => image !== undefined);
   }
 
-  async #list(): Promise<StoredImage[]> {
+  /** Like `resolve`, but also finds a damaged image. */
+  async find(reference: string): Promise<NamedImage | undefined> {
     const records = await this.#names.list();
-    const ids = [...new Set(records.map(({ image }) => image))];
-    const used = await this.#usedIds();
-    const images = await Promise.all(ids.map((id) => this.#image(id, records, used)));
-    return images.filter((image) => image !== undefined);
+    const id = this.#idOf(reference, records);
+    return id === undefined ? undefined : namedImage(id, records);
+  }
+
+  /** Returns the damaged images, each with the path of a missing or damaged part. */
+  async damaged(): Promise<(NamedImage & { readonly path: string })[]> {
+    const records = await this.#names.list();
+    const found = [...idsIn(records)].map(async (id) => {
+      const path = await this.#damageOf(id);
+      return path === undefined ? [] : [{ ...namedImage(id, records), path }];
+    });
+    return (await Promise.all(found)).flat();
   }
 
   /**
@@ -213,14 +224,16 @@ export class ImageStore {
    * Removes the unused images that have no name, or with `all` every unused image. Also removes files that interrupted
    * pulls, loads and removals left behind.
    */
-  async prune({ all = false } = {}): Promise<StoredImage[]> {
-    let pruned: StoredImage[] = [];
+  async prune({ all = false } = {}): Promise<NamedImage[]> {
+    let pruned: NamedImage[] = [];
     await this.#changes.run(async () => {
-      const isUnneeded = ({ isInUse, names }: StoredImage): boolean =>
-        isInUse === false && !names.includes(helloName) && (all || names.length === 0);
-      pruned = (await this.#list()).filter(isUnneeded);
+      const records = await this.#names.list();
+      const used = idsIn(await this.#uses.list());
+      const isUnneeded = ({ id, names }: NamedImage): boolean =>
+        !used.has(id) && !names.includes(helloName) && (all || names.length === 0);
+      pruned = [...idsIn(records)].map((id) => namedImage(id, records)).filter(isUnneeded);
       const ids = new Set(pruned.map(({ id }) => id));
-      for (const { name, image } of await this.#names.list()) if (ids.has(image)) await this.#names.remove(name);
+      for (const { name, image } of records) if (ids.has(image)) await this.#names.remove(name);
       return [...ids];
     });
     const orphans = await withLease(this.#lease, () => this.#detachUnneeded(new Set(), 0));
@@ -255,11 +268,7 @@ export class ImageStore {
 
   /** Returns the disk space of all images. Shared layers count once. */
   async usedBytes(): Promise<number> {
-    const blobs = join(this.folder, 'blobs');
-    const sizes = await Promise.all(
-      (await readdir(blobs)).map((name) => stat(join(blobs, name)).catch(() => undefined)),
-    );
-    return sizes.reduce((sum, blob) => sum + (blob?.size ?? 0), await this.#layers.usedBytes());
+    return (await this.#configs.usedBytes()) + (await this.#layers.usedBytes());
   }
 
   #idOf(reference: string, records: readonly ImageRecord[]): string | undefined {
@@ -267,10 +276,6 @@ export class ImageStore {
     if (id !== undefined) return records.find(({ image }) => image === id)?.image;
     const name = nameOf(parseReference(reference));
     return records.find((record) => record.name === name)?.image;
-  }
-
-  async #usedIds(): Promise<ReadonlySet<string>> {
-    return new Set((await this.#uses.list()).map(({ image }) => image));
   }
 
   /** Releases the images of nodes whose folder was deleted. */
@@ -281,8 +286,9 @@ export class ImageStore {
     }
   }
 
-  #blob(id: string): string {
-    return join(this.folder, 'blobs', hexOf(id));
+  async #damageOf(id: string): Promise<string | undefined> {
+    const stored = await this.#configs.get(id);
+    return stored === undefined ? this.#configs.fileOf(id) : this.#layers.damageIn(stored.description.diffIds);
   }
 
   async #image(
@@ -290,18 +296,18 @@ export class ImageStore {
     records: readonly ImageRecord[] = [],
     used?: ReadonlySet<string>,
   ): Promise<StoredImage | undefined> {
-    const bytes = await readFile(this.#blob(id)).catch(() => undefined);
-    if (bytes === undefined) return undefined;
-    const { diffIds, config } = parseDescription(bytes, { isStored: true });
+    const stored = await this.#configs.get(id);
+    if (stored === undefined) return undefined;
+    const { diffIds, config } = stored.description;
     const stack = await this.#layers.stackOf(diffIds);
     if (stack === undefined) return undefined;
-    const names = records.filter(({ image, name }) => image === id && !isDigest(name)).map(({ name }) => name);
+    const { names, digests } = namedImage(id, records);
     const builtIn = builtInConfig(id, config, this.#nodeName);
     return {
       id,
-      names: names.filter((name) => !name.includes('@')).sort(),
-      digests: names.filter((name) => name.includes('@')).sort(),
-      sizeBytes: [...stack.values()].reduce((sum, size) => sum + size, bytes.length),
+      names,
+      digests,
+      sizeBytes: [...stack.values()].reduce((sum, size) => sum + size, stored.bytes.length),
       layers: [...stack.keys()].map((diffId) => this.#layers.filesOf(diffId)),
       config: builtIn ?? config,
       ...(used !== undefined && { isInUse: used.has(id) }),
@@ -315,10 +321,11 @@ export class ImageStore {
         folder: this.folder,
         platform: this.#platform,
         hostsFolders: this.#hostsFolders,
-        hasLayer: async (diffId) => (await this.#layers.sizeOf(diffId)) !== undefined,
+        hasLayer: (diffId) => this.#layers.has(diffId),
         configOf: async (name) => {
-          const image = await this.resolve(name);
-          return image && readFile(this.#blob(image.id)).catch(() => undefined);
+          const image = await this.find(name);
+          if (image === undefined || (await this.#damageOf(image.id)) !== undefined) return undefined;
+          return (await this.#configs.get(image.id))?.bytes;
         },
         add: (image) => this.#add(image),
       });
@@ -343,9 +350,7 @@ export class ImageStore {
       let image: StoredImage | undefined;
       await this.#changes.run(async () => {
         const before = await this.#names.list();
-        if ((await readFile(this.#blob(id)).catch(() => undefined))?.equals(config) !== true) {
-          await writeWhole(this.#blob(id), config, { mode: 0o644 });
-        }
+        await this.#configs.put(id, config);
         if ((await this.#image(id)) === undefined) return [];
         // an image without a name is recorded under its id, so that it can still be found
         const wanted = names.length === 0 ? [id] : names;
@@ -365,24 +370,25 @@ export class ImageStore {
   async #diffIdsOf(ids: Iterable<string>): Promise<Set<string>> {
     const diffIds = new Set<string>();
     for (const id of ids) {
-      const bytes = await readFile(this.#blob(id)).catch(() => undefined);
-      const own = bytes === undefined ? [] : parseDescription(bytes, { isStored: true }).diffIds;
+      const own = (await this.#configs.get(id))?.description.diffIds ?? [];
       for (const diffId of [...own, ...copiesIdsOf(own)]) diffIds.add(diffId);
     }
     return diffIds;
   }
 
   async #detachUnneeded(candidates: ReadonlySet<string>, orphanAgeMs?: number): Promise<(() => Promise<void>)[]> {
-    const records = [...(await this.#names.list()), ...(await this.#uses.list())];
-    const needed = new Set(records.map(({ image }) => image));
+    const uses = await this.#uses.list();
+    const needed = idsIn([...(await this.#names.list()), ...uses]);
     const unneeded = [...candidates].filter((id) => !needed.has(id));
     const neededLayers = await this.#diffIdsOf(needed);
+    // a container whose image has a damaged config may run on any layer. A later prune removes the unneeded ones
+    const areUsedKnown = (await Promise.all([...idsIn(uses)].map((id) => this.#configs.get(id)))).every(Boolean);
     const deletions: (() => Promise<void>)[] = [];
     const unneededLayers = new Set([...(await this.#diffIdsOf(unneeded)), ...(await this.#layers.old(orphanAgeMs))]);
     for (const diffId of unneededLayers) {
-      if (!neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
+      if (areUsedKnown && !neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
     }
-    for (const id of unneeded) await rm(this.#blob(id), { force: true });
+    for (const id of unneeded) await this.#configs.remove(id);
     return deletions;
   }
 }

@@ -28,7 +28,7 @@ const whiteoutPrefix = '.wh.';
 const opaqueMark = '.wh..wh..opq';
 const noAttributes: ReadonlyMap<string, string> = new Map();
 /** The minimum disk space that a file uses. */
-const fileBytesMin = 4096;
+export const fileBytesMin = 4096;
 /** The maximum number of symbolic links in a path, as in Linux. */
 export const linksMax = 40;
 /** Limits the number of hard links to lower layers, because each linked file is copied by its own child process. */

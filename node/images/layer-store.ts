@@ -5,14 +5,15 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
+import { objectIn } from '../../base/json-object.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import type { LayerRules, LowerLink } from './layer-entries.ts';
+import { type LayerRules, type LowerLink, fileBytesMin } from './layer-entries.ts';
 import { abandonedIn } from './leftovers.ts';
 import { isHeld, withLease } from './lease.ts';
 import { copiesIdsOf, copyOriginals } from './lower-links.ts';
-import { saveUndeclared } from './undeclared-folders.ts';
+import { saveUndeclared, undeclaredFileOf, undeclaredIn } from './undeclared-folders.ts';
 import { unpackLayer } from './unpack.ts';
 
 const run = promisify(execFile);
@@ -43,7 +44,17 @@ async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<v
 interface LayerFacts {
   readonly sizeBytes: number;
   readonly lowerLinks?: readonly LowerLink[];
+  /** false if `files` was empty after unpacking. Earlier releases do not write this field */
+  readonly hasFiles?: boolean;
 }
+
+/** A folder that this user may not read counts as filled. */
+const stateOf = (folder: string): Promise<'missing' | 'empty' | 'filled'> =>
+  readdir(folder).then(
+    (names) => (names.length === 0 ? 'empty' : 'filled'),
+    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? 'missing' : 'filled'),
+  );
+
 /** Puts the files of a layer into an empty folder. */
 type Fill = (files: string) => Promise<LayerFacts & { readonly undeclared: readonly string[] }>;
 
@@ -52,6 +63,7 @@ type Fill = (files: string) => Promise<LayerFacts & { readonly undeclared: reado
  *
  *     layers/3f4a…/files        a lower directory for overlayfs
  *     layers/3f4a…/layer.json   its size, and its hard links to lower layers
+ *     layers/3f4a…/damaged      the folder that a repair has replaced. Containers may still run on it
  *     layers/.3f4a….new…        an unfinished layer
  */
 export class LayerStore {
@@ -74,14 +86,42 @@ export class LayerStore {
     return join(this.#folder, hexOf(diffId), 'files');
   }
 
-  /** Returns undefined if the layer is absent. */
-  async sizeOf(diffId: string): Promise<number | undefined> {
+  async #sizeOf(diffId: string): Promise<number | undefined> {
     return (await this.#factsOf(diffId))?.sizeBytes;
   }
 
+  #factsFileOf(diffId: string): string {
+    return join(this.#folder, hexOf(diffId), 'layer.json');
+  }
+
+  /** Returns undefined if layer.json is absent or damaged. */
   async #factsOf(diffId: string): Promise<LayerFacts | undefined> {
-    const text = await readFile(join(this.#folder, hexOf(diffId), 'layer.json'), 'utf8').catch(() => undefined);
-    return text === undefined ? undefined : (JSON.parse(text) as LayerFacts);
+    return objectIn(await readFile(this.#factsFileOf(diffId), 'utf8').catch(() => '')) as LayerFacts | undefined;
+  }
+
+  /** Returns the path of a layer's missing or damaged part. It does not check the single files in `files`. */
+  async #damageOf(diffId: string): Promise<string | undefined> {
+    const files = this.filesOf(diffId);
+    const [facts, state, undeclared] = await Promise.all([
+      this.#factsOf(diffId),
+      stateOf(files),
+      undeclaredIn(files).catch(() => undefined),
+    ]);
+    if (facts === undefined) return this.#factsFileOf(diffId);
+    const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
+    if (state === 'missing' || (state === 'empty' && hadFiles)) return files;
+    return undeclared === undefined ? undeclaredFileOf(files) : undefined;
+  }
+
+  async has(diffId: string): Promise<boolean> {
+    return (await this.#damageOf(diffId)) === undefined;
+  }
+
+  /** Returns the path of the first missing or damaged part of an image's layers. */
+  async damageIn(diffIds: readonly string[]): Promise<string | undefined> {
+    const facts = await Promise.all(diffIds.map((diffId) => this.#factsOf(diffId)));
+    const ids = [...diffIds, ...copiesIdsOf(diffIds).filter((_, i) => facts[i]?.lowerLinks)];
+    return (await Promise.all(ids.map((id) => this.#damageOf(id)))).find((path) => path !== undefined);
   }
 
   /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if any is absent. */
@@ -91,7 +131,7 @@ export class LayerStore {
     const stack = new Map<string, number>();
     for (const [i, diffId] of diffIds.entries()) {
       const layers: [string, number | undefined][] = [[diffId, facts[i]?.sizeBytes]];
-      if (facts[i]?.lowerLinks) layers.push([copiesIds[i] ?? '', await this.sizeOf(copiesIds[i] ?? '')]);
+      if (facts[i]?.lowerLinks) layers.push([copiesIds[i] ?? '', await this.#sizeOf(copiesIds[i] ?? '')]);
       for (const [id, sizeBytes] of layers) {
         if (sizeBytes === undefined) return undefined;
         stack.delete(id); // if a layer occurs twice, keep only its upper position
@@ -114,12 +154,12 @@ export class LayerStore {
 
   async usedBytes(): Promise<number> {
     const names = (await readdir(this.#folder)).filter((name) => !name.startsWith('.'));
-    const sizes = await Promise.all(names.map((name) => this.sizeOf(`sha256:${name}`)));
+    const sizes = await Promise.all(names.map((name) => this.#sizeOf(`sha256:${name}`)));
     return sizes.reduce<number>((sum, size) => sum + (size ?? 0), 0);
   }
 
   /**
-   * Unpacks a missing layer.
+   * Unpacks a missing or damaged layer.
    * If several calls need the same layer, in this process or another, only the first does the work.
    */
   async ensure(diffId: string, open: () => Promise<Readable>): Promise<void> {
@@ -141,9 +181,9 @@ export class LayerStore {
   }
 
   async #ensure(diffId: string, fill: Fill): Promise<void> {
-    if ((await this.sizeOf(diffId)) !== undefined) return;
+    if (await this.has(diffId)) return;
     await withLease(join(this.#leases, `layer-${hexOf(diffId)}`), async () => {
-      if ((await this.sizeOf(diffId)) === undefined) await this.#make(diffId, fill);
+      if (!(await this.has(diffId))) await this.#make(diffId, fill);
     });
   }
 
@@ -169,14 +209,18 @@ export class LayerStore {
       // set the mode regardless of the umask. If the layer's archive has an entry for `/`, that overrides this mode
       await chmod(files, 0o755);
       const { sizeBytes, lowerLinks, undeclared } = await fill(files);
-      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks }));
+      const hasFiles = (await stateOf(files)) === 'filled';
+      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks, hasFiles }));
       await saveUndeclared(files, undeclared);
       // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
       await run('sync', ['-f', files]);
-      await rename(temporary, join(this.#folder, name)).catch(async (error: NodeJS.ErrnoException) => {
+      const final = join(this.#folder, name);
+      await rename(temporary, final).catch(async (error: NodeJS.ErrnoException) => {
         // the error is harmless if another process has finished the same layer first
-        if ((await this.sizeOf(diffId)) === undefined) throw error;
-        await this.#removeTree(temporary);
+        if (await this.has(diffId)) return this.#removeTree(temporary);
+        if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
+        await rename(final, join(temporary, 'damaged'));
+        await rename(temporary, final);
       });
       await syncDirectory(this.#folder);
     } catch (error) {

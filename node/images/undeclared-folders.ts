@@ -5,14 +5,21 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { ImageError } from './image-error.ts';
 
-const listOf = (files: string): string => join(dirname(files), 'undeclared.json');
+export const undeclaredFileOf = (files: string): string => join(dirname(files), 'undeclared.json');
 
 /** `files` is the layer's folder. `paths` are relative to it. */
 export async function saveUndeclared(files: string, paths: readonly string[]): Promise<void> {
-  if (paths.length > 0) await writeFile(listOf(files), JSON.stringify(paths));
+  if (paths.length > 0) await writeFile(undeclaredFileOf(files), JSON.stringify(paths));
 }
 
+/** Throws if the list is damaged. */
 export async function undeclaredIn(files: string): Promise<ReadonlySet<string>> {
-  return new Set(JSON.parse(await readFile(listOf(files), 'utf8').catch(() => '[]')) as string[]);
+  const file = undeclaredFileOf(files);
+  try {
+    return new Set(JSON.parse(await readFile(file, 'utf8').catch(() => '[]')) as string[]);
+  } catch (error) {
+    throw new ImageError('invalid', `${file} is damaged. Load or pull the image again`, { cause: error });
+  }
 }

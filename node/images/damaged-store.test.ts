@@ -1,0 +1,86 @@
+import { mkdir, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import t from 'tap';
+import { ImageStore } from './image-store.ts';
+import { hardLinkTo } from './testing/archives.ts';
+import { makeImage, named, pointerTo, writeLayout } from './testing/images.ts';
+import { startRegistry } from './testing/registry.ts';
+import { undeclaredIn } from './undeclared-folders.ts';
+
+// the upper layer has an undeclared folder and a link to the lower layer, so the store has every kind of file
+const app = makeImage([['base'], ['etc/app', hardLinkTo('link', 'base')]]);
+
+async function filledStore(root: string) {
+  const store = await ImageStore.open(join(root, 'store'));
+  const other = makeImage([['other']]);
+  await writeLayout(join(root, 'app'), [pointerTo(app, named('app'))], [app]);
+  await writeLayout(join(root, 'other'), [pointerTo(other, named('other'))], [other]);
+  const [image] = await store.load(join(root, 'app'));
+  await store.use('container', image.id);
+  const paths = await readdir(store.folder, { recursive: true });
+  const parts = paths.filter((path) => /\.json$|^blobs\/|\/files$/.test(path));
+  await store.load(join(root, 'other'));
+  return { store, image, parts };
+}
+
+const damages: Record<string, (path: string) => Promise<unknown>> = {
+  missing: (path) => rm(path, { recursive: true }),
+  empty: (path) => (path.endsWith('/files') ? rm(path, { recursive: true }).then(() => mkdir(path)) : truncate(path)),
+  cut: async (path) => truncate(path, (await stat(path)).size - 1),
+};
+
+void t.test('a missing, empty or cut file affects only its image, and a load repairs it', async (t) => {
+  const root = t.testdir();
+  const { store, image, parts } = await filledStore(root);
+  const before = await store.list();
+  t.equal(parts.length, 11);
+  for (const part of parts) {
+    for (const [how, damage] of Object.entries(damages)) {
+      const path = join(store.folder, part);
+      const name = `${how} ${part}`;
+      // a layer without the list is valid, so the store cannot notice the loss
+      if (how === 'missing' && part.endsWith('undeclared.json')) continue;
+      if (how === 'cut' && part.endsWith('/files')) continue;
+      await damage(path);
+      const opened = await ImageStore.open(store.folder);
+      await opened.usedBytes();
+      const others = (await opened.list()).filter(({ id }) => id !== image.id);
+      t.strictSame(
+        others,
+        before.filter(({ id }) => id !== image.id),
+        name,
+      );
+      const damaged = (await opened.damaged()).map((each) => [each.id, each.path]);
+      t.strictSame(damaged, /^(names|uses)/.test(part) ? [] : [[image.id, path]], name);
+      await opened.load(join(root, 'app'));
+      await opened.use('container', image.id);
+      t.strictSame([await opened.list(), await opened.damaged()], [before, []], name);
+    }
+  }
+  t.equal(await readFile(join(image.layers[2], 'link'), 'utf8'), 'base');
+  t.strictSame(await undeclaredIn(image.layers[1]), new Set(['etc']));
+});
+
+void t.test('prune and a repair keep the files that a container of a damaged image runs on', async (t) => {
+  const root = t.testdir();
+  const { store, image } = await filledStore(root);
+  const [files] = image.layers;
+  const { ino } = await stat(join(files, 'base'));
+  await truncate(join(store.folder, 'blobs', image.id.slice('sha256:'.length)), 50);
+  await truncate(join(dirname(files), 'layer.json'));
+  t.hasStrict(await store.prune({ all: true }), { length: 1, 0: { names: ['docker.io/library/other:latest'] } });
+  await store.load(join(root, 'app'));
+  t.equal((await stat(join(dirname(files), 'damaged/files/base'))).ino, ino);
+});
+
+void t.test('a pull refills an emptied layer of an earlier release, but accepts a layer without files', async (t) => {
+  const registry = await startRegistry();
+  t.teardown(() => registry.close());
+  registry.putImage('1', makeImage([['base'], [], ['./']]));
+  const store = await ImageStore.open(t.testdir());
+  const { layers } = await store.pull(`${registry.host}/app:1`);
+  await writeFile(join(dirname(layers[0]), 'layer.json'), '{"sizeBytes":4096}');
+  await rm(join(layers[0], 'base'));
+  await store.pull(`${registry.host}/app:1`);
+  t.strictSame([await readdir(layers[0]), await store.damaged()], [['base'], []]);
+});
