@@ -84,3 +84,10 @@ void t.test('a pull refills an emptied layer of an earlier release, but accepts 
   await store.pull(`${registry.host}/app:1`);
   t.strictSame([await readdir(layers[0]), await store.damaged()], [['base'], []]);
 });
+
+void t.test('a node whose store was deleted names the cause and the cure', async (t) => {
+  const root = t.testdir();
+  const store = await ImageStore.open(join(root, 'store'), { holder: root });
+  await rm(store.folder, { recursive: true });
+  await t.rejects(store.list(), { message: /store was deleted or became read-only. Run `kuorum down`/ });
+});

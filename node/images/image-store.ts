@@ -12,7 +12,7 @@ import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
 import { ImageRecords, idsIn, namedImage } from './image-records.ts';
 import type { ImageRecord, NamedImage } from './image-records.ts';
-import { makeStoreFolders } from './images-folder.ts';
+import { makeStoreFolders, requireStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
 import { abandonedIn } from './leftovers.ts';
@@ -142,6 +142,7 @@ export class ImageStore {
   }
 
   async list(): Promise<StoredImage[]> {
+    if (this.#holder !== undefined) await requireStoreFolders(this.folder);
     await this.resolve(helloName);
     const records = await this.#names.list();
     const used = idsIn(await this.#uses.list());

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { chmod, mkdir, stat } from 'node:fs/promises';
+import { access, chmod, constants, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { ImageError } from './image-error.ts';
 
 /** True for the host's root user. Checks uid_map too, because any user can have uid 0 in a user namespace. */
 function isRoot(): boolean {
@@ -34,5 +35,20 @@ export async function makeStoreFolders(store: string): Promise<void> {
   for (const folder of own) {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     if (((await stat(folder)).mode & 0o077) !== 0) await chmod(folder, 0o700);
+  }
+}
+
+/**
+ * Throws if a running node has lost its store. A node can write to the store only through a mount, and a new folder at
+ * the same path does not get that mount.
+ */
+export async function requireStoreFolders(store: string): Promise<void> {
+  try {
+    await Promise.all(parts.map((name) => access(join(store, name), constants.W_OK)));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== 'ENOENT' && code !== 'EROFS') throw error;
+    const cure = 'Run `kuorum down` and `kuorum up`, then load your own images again';
+    throw new ImageError('unavailable', `the image store ${store} was deleted or became read-only. ${cure}`);
   }
 }
