@@ -12,11 +12,11 @@ const complaintBytesMax = 4096;
 /** Unpacking needs GNU tar: BusyBox tar cannot set extended attributes, and BSD tar has different options. */
 const hasGnuTar = (): boolean => String(spawnSync('tar', ['--version']).stdout).includes('GNU tar');
 
-function tarError(complaint: string, code: unknown): ImageError {
+function tarError(complaint: string, code: unknown): Error {
   const [first = `tar ended with ${String(code)}`] = complaint.trim().split('\n');
   // if the disk fills up in the middle of a block, tar says "Wrote only …" and gives no reason
   if (/No space left|quota exceeded|Wrote only/.test(complaint)) {
-    return new ImageError('no-space', `no space left to unpack the layer: ${first}`);
+    return Object.assign(new Error(first), { code: 'ENOSPC' });
   }
   const [, path, owner] =
     /^tar: \.(.*): Cannot change ownership to (uid \d+, gid \d+): Invalid argument/m.exec(complaint) ?? [];
@@ -37,7 +37,7 @@ function tarError(complaint: string, code: unknown): ImageError {
 function startTar(
   folder: string,
   { keepsOwnership, asRoot = (argv) => argv }: LayerRules,
-): { stdin: NodeJS.WritableStream; failure: Promise<ImageError | undefined> } {
+): { stdin: NodeJS.WritableStream; failure: Promise<Error | undefined> } {
   const owner = keepsOwnership ? '--same-owner' : '--no-same-owner';
   const attributes = ['--xattrs', '--xattrs-include=*'];
   const order = ['--delay-directory-restore', '--warning=no-timestamp'];
@@ -51,7 +51,7 @@ function startTar(
   // ignore write errors: tar's exit status and messages report why it stopped reading
   tar.stdin.on('error', () => {});
   tar.on('error', (error) => (complaint ||= error.message));
-  const failure = new Promise<ImageError | undefined>((resolve) => {
+  const failure = new Promise<Error | undefined>((resolve) => {
     tar.once('close', (code) => resolve(code === 0 && complaint === '' ? undefined : tarError(complaint, code)));
   });
   return { stdin: tar.stdin, failure };
