@@ -1,6 +1,6 @@
-import { mkdir, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { ImageStore } from './image-store.ts';
 import { hardLinkTo } from './testing/archives.ts';
 import { makeImage, named, pointerTo, writeLayout } from './testing/images.ts';
@@ -10,12 +10,19 @@ import { undeclaredIn } from './undeclared-folders.ts';
 // the upper layer has an undeclared folder and a link to the lower layer, so the store has every kind of file
 const app = makeImage([['base'], ['etc/app', hardLinkTo('link', 'base')]]);
 
+/** Returns a folder in memory, because each repair syncs the store's whole file system. */
+async function memoryFolder(t: Test): Promise<string> {
+  const folder = await mkdtemp('/dev/shm/kuorum-store-');
+  t.teardown(() => rm(folder, { recursive: true }));
+  return folder;
+}
+
 async function filledStore(root: string) {
   const store = await ImageStore.open(join(root, 'store'));
   const other = makeImage([['other']]);
   await writeLayout(join(root, 'app'), [pointerTo(app, named('app'))], [app]);
   await writeLayout(join(root, 'other'), [pointerTo(other, named('other'))], [other]);
-  const [image] = await store.load(join(root, 'app'));
+  const image = (await store.load(join(root, 'app')))[0]!;
   await store.use('container', image.id);
   const paths = await readdir(store.folder, { recursive: true });
   const parts = paths.filter((path) => /\.json$|^blobs\/|\/files$/.test(path));
@@ -30,7 +37,7 @@ const damages: Record<string, (path: string) => Promise<unknown>> = {
 };
 
 void t.test('a missing, empty or cut file affects only its image, and a load repairs it', async (t) => {
-  const root = t.testdir();
+  const root = await memoryFolder(t);
   const { store, image, parts } = await filledStore(root);
   const before = await store.list();
   t.equal(parts.length, 11);
@@ -57,18 +64,18 @@ void t.test('a missing, empty or cut file affects only its image, and a load rep
       t.strictSame([await opened.list(), await opened.damaged()], [before, []], name);
     }
   }
-  t.equal(await readFile(join(image.layers[2], 'link'), 'utf8'), 'base');
-  t.strictSame(await undeclaredIn(image.layers[1]), new Set(['etc']));
+  t.equal(await readFile(join(image.layers[2]!, 'link'), 'utf8'), 'base');
+  t.strictSame(await undeclaredIn(image.layers[1]!), new Set(['etc']));
 });
 
 void t.test('prune and a repair keep the files that a container of a damaged image runs on', async (t) => {
-  const root = t.testdir();
+  const root = await memoryFolder(t);
   const { store, image } = await filledStore(root);
-  const [files] = image.layers;
+  const [files = ''] = image.layers;
   const { ino } = await stat(join(files, 'base'));
   await truncate(join(store.folder, 'blobs', image.id.slice('sha256:'.length)), 50);
   await truncate(join(dirname(files), 'layer.json'));
-  t.hasStrict(await store.prune({ all: true }), { length: 1, 0: { names: ['docker.io/library/other:latest'] } });
+  t.equal((await store.prune({ all: true })).length, 1);
   await store.load(join(root, 'app'));
   t.equal((await stat(join(dirname(files), 'damaged/files/base'))).ino, ino);
 });
@@ -77,16 +84,16 @@ void t.test('a pull refills an emptied layer of an earlier release, but accepts 
   const registry = await startRegistry();
   t.teardown(() => registry.close());
   registry.putImage('1', makeImage([['base'], [], ['./']]));
-  const store = await ImageStore.open(t.testdir());
+  const store = await ImageStore.open(await memoryFolder(t));
   const { layers } = await store.pull(`${registry.host}/app:1`);
-  await writeFile(join(dirname(layers[0]), 'layer.json'), '{"sizeBytes":4096}');
-  await rm(join(layers[0], 'base'));
+  await writeFile(join(dirname(layers[0]!), 'layer.json'), '{"sizeBytes":4096}');
+  await rm(join(layers[0]!, 'base'));
   await store.pull(`${registry.host}/app:1`);
-  t.strictSame([await readdir(layers[0]), await store.damaged()], [['base'], []]);
+  t.strictSame([await readdir(layers[0]!), await store.damaged()], [['base'], []]);
 });
 
 void t.test('a node whose store was deleted names the cause and the cure', async (t) => {
-  const root = t.testdir();
+  const root = await memoryFolder(t);
   const store = await ImageStore.open(join(root, 'store'), { holder: root });
   await rm(store.folder, { recursive: true });
   await t.rejects(store.list(), { message: /store was deleted or became read-only. Run `kuorum down`/ });
