@@ -82,6 +82,7 @@ export const longUnits = [
 export const linuxOnly = [
   'cli/images/image-actions',
   'cluster/balancer/sockets/pull-socket',
+  'node/images/damaged-store',
   'node/images/hello/hello-image',
   'node/images/image-pull',
   'node/images/image-store',

@@ -167,7 +167,7 @@ void t.test("each backup uses the local cluster's current replicas, and fails on
   const { pkiDir } = saveState(config);
   mkdirSync(pkiDir);
   for (const name of ['etcd-ca.crt', 'apiserver-etcd-client.crt', 'apiserver-etcd-client.key']) {
-    writeFileSync(join(pkiDir, name), '');
+    writeFileSync(join(pkiDir, name), '-----END PEM-----');
   }
   const address = storeAddress({}, dataDir);
   const { replicas } = saveState({ ...config, replicas: 3 });
