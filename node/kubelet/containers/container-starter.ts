@@ -1,9 +1,12 @@
+import { existsSync } from 'node:fs';
+import { claimNameOf } from '../../../api/pods/pod-references.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { unlessAborted } from '../../../base/abort.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { PodSandboxConfig } from '../../cri/types.ts';
+import { onMachine } from '../../runtime/on-machine.ts';
 import { containerConfigOf } from './container-config.ts';
 import { environmentOf } from '../sources/environment.ts';
 import type { NodeFacts } from '../sources/field-ref.ts';
@@ -57,12 +60,32 @@ export interface StartInput {
   readonly signal: AbortSignal;
 }
 
+/** A persistent volume has disappeared since it was mounted for the pod. */
+export class LostVolumeError extends StartError {
+  readonly volume: string;
+  constructor(volume: string) {
+    super('CreateContainerConfigError', `volume "${volume}" is gone`);
+    this.volume = volume;
+  }
+}
+
+/** Throws if a persistent volume is gone, because the runtime would create an empty folder in its place. */
+function refuseLostVolumes({ pod, container, volumes }: StartInput, files: PodFiles): void {
+  for (const volume of pod.spec?.volumes ?? []) {
+    const { name } = volume;
+    if (claimNameOf(pod, volume) === undefined || !container.volumeMounts?.some((each) => each.name === name)) continue;
+    const path = volumes.get(name) ?? '';
+    // paths in the pod's folder are mount points, which CSI drivers manage
+    if (!path.startsWith(files.podDir(pod.metadata?.uid ?? '')) && !existsSync(path)) throw new LostVolumeError(name);
+  }
+}
+
 async function step<T>(reason: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {
     if (error instanceof StartError) throw error;
-    throw new StartError(reason, messageOf(error), { cause: error });
+    throw new StartError(reason, onMachine(messageOf(error)), { cause: error });
   }
 }
 
@@ -152,6 +175,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       isSimulated: isSimulated(sandboxId),
     });
     const extraMounts = await files.containerMounts(pod, container, attempt, podIps);
+    if (!isSimulated(sandboxId)) refuseLostVolumes(input, files);
     const hostPaths = await hostPathsOf(container, volumes, imageVolumes, environment);
     const made = containerConfigOf({
       pod,

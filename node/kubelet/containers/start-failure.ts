@@ -1,11 +1,13 @@
 import type { Container } from '../../../api/types/core-v1.ts';
 import { pullErrors } from '../images/arrived-images.ts';
+import { LostVolumeError } from './container-starter.ts';
 import type { EventSink } from './container-starter.ts';
 import type { StartError } from '../images/image-puller.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { nextBackoff } from '../plan/restart-backoff.ts';
 
 const startRetryMs = 2000;
+const remountMs = 250;
 
 /**
  * Records the waiting reason for the container's status, and the time of the next attempt. Failed image pulls are
@@ -18,6 +20,12 @@ export function startFailed(
   event: EventSink,
   nowMs: number,
 ): void {
+  if (error instanceof LostVolumeError) {
+    // the plan now mounts the volume again, which reports the loss and waits for the data
+    record.volumes = new Map([...record.volumes].filter(([name]) => name !== error.volume));
+    record.mountFailure = { retryAtMs: nowMs + remountMs, delayMs: remountMs };
+    return;
+  }
   const isPull = pullErrors.has(error.reason);
   let retryAtMs = nowMs + startRetryMs;
   if (isPull) {

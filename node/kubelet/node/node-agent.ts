@@ -1,6 +1,7 @@
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import type { Node, NodeStatus } from '../../../api/types/core-v1.ts';
 import { rfc3339Micro, sleep } from '../../../base/clock.ts';
+import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
@@ -196,6 +197,11 @@ export class NodeAgent {
     };
     if (Object.keys(labels).some((key) => this.#node?.metadata?.labels?.[key] === undefined))
       this.#node = await client.resource(nodes).patch(input.name, 'strategic', { metadata: { labels } }, '', 'status');
+    // the id changes if the volumes' folder is deleted, and new volumes get a folder only with the current id
+    if (input.volumesId !== undefined && input.volumesId !== this.#node.metadata?.annotations?.[volumesIdAnnotation]) {
+      const annotations = nodeAnnotations(input);
+      this.#node = await client.resource(nodes).patch(input.name, 'strategic', { metadata: { annotations } });
+    }
     observed(this.#node);
     const status = nodeStatus(input, this.#node.status);
     const isStale = clock.monotonicMs() - this.#reportedMs >= statusReportMs;

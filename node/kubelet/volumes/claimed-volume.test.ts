@@ -119,7 +119,7 @@ void t.test('the node removes the volume folders listed in its annotations, and 
   for (const name of [gone, stays]) await mkdir(join(volumes.folder, name ?? '', 'deep'), { recursive: true });
   const key = removalAnnotation(gone ?? '');
   const node = server.store.create(nodes, '', { metadata: { name: 'n1', annotations: { [key]: 'remove' } } });
-  const removed = { metadata: { name: gone ?? '', annotations: { [volumesIdAnnotation]: volumes.id } } };
+  const removed = { metadata: { name: gone ?? '', annotations: { [volumesIdAnnotation]: volumes.id ?? '' } } };
   await volumes.folderOf(removed);
   await volumes.removeRequested(client, node);
   await t.rejects(volumes.folderOf(removed), { message: /is missing/ }, 'a restored volume does not begin empty');

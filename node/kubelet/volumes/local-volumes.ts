@@ -1,14 +1,22 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { chmod, readlink, rm, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync, readlinkSync, symlinkSync } from 'node:fs';
+import { chmod, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { Node, PersistentVolume } from '../../../api/types/core-v1.ts';
 import { removalAnnotation, removalsOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
-import { makeFolder } from '../../../base/files/make-folder.ts';
+import { makeFolder, makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
+
+function maybeReadLink(link: string): string | undefined {
+  try {
+    return readlinkSync(link);
+  } catch {
+    return undefined;
+  }
+}
 
 /**
  * The volumes of the default StorageClass.
@@ -24,13 +32,11 @@ import { MissingSourceError } from '../sources/missing-source.ts';
  */
 export class LocalVolumes {
   readonly folder: string;
-  readonly id: string;
   /** the folders to search for volumes. They include the node's own folder, where older versions kept volumes */
   readonly #folders: readonly string[];
 
-  private constructor(folder: string, own: string, id: string) {
+  private constructor(folder: string, own: string) {
     this.folder = folder;
-    this.id = id;
     this.#folders = [...new Set([folder, own])];
   }
 
@@ -39,19 +45,33 @@ export class LocalVolumes {
     const own = join(dataDir, 'volumes');
     const folder = shared ?? own;
     await makeFolder(join(folder, '.made'), 0o755);
-    const link = join(folder, '.made', 'id');
-    // a symlink is created atomically with its target, so nodes that start together get the same id
-    await symlink(randomUUID(), link).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    });
-    return new LocalVolumes(folder, own, await readlink(link));
+    return new LocalVolumes(folder, own);
+  }
+
+  /**
+   * The id in `.made/id`; undefined while it cannot be created. It is never cached: after `.made` was deleted, the old
+   * id would make every lost volume count as new.
+   */
+  get id(): string | undefined {
+    const link = join(this.folder, '.made', 'id');
+    const id = maybeReadLink(link);
+    if (id !== undefined) return id;
+    try {
+      // create no parent folders, so that a deleted cluster stays deleted
+      for (const folder of [this.folder, dirname(link)]) makeFolderSync(folder, 0o755, true);
+      symlinkSync(randomUUID(), link);
+    } catch {
+      // another node may have been first. A symlink is created atomically with its target, so all get the same id
+    }
+    return maybeReadLink(link);
   }
 
   /** Resolves with the volume's folder. Rejects if its data is missing, unless the pod that uses it is simulated. */
   async folderOf({ metadata, spec }: PersistentVolume, isSimulated = false): Promise<string> {
     const { name = '', annotations } = metadata ?? {};
     const made = join(this.folder, '.made', name);
-    const isNew = annotations?.[volumesIdAnnotation] === this.id && !existsSync(made);
+    const id = annotations?.[volumesIdAnnotation];
+    const isNew = id !== undefined && !existsSync(made) && id === this.id;
     const found = this.#folders.map((folder) => join(folder, name)).find(existsSync);
     const path = found ?? join(this.folder, name);
     if (isNew) {

@@ -1,0 +1,38 @@
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
+import { LocalVolumes } from './local-volumes.ts';
+
+const volumeOf = (name: string, { id = '' }: LocalVolumes) => ({
+  metadata: { name, annotations: { [volumesIdAnnotation]: id } },
+});
+const deletions = [['.'], ['db'], ['db', '.made'], ['db', '.made/id'], ['db', '.made/id', '.made/db']];
+
+for (const paths of deletions) {
+  for (const asks of ['the same node', 'another node', 'a restarted node']) {
+    void t.test(`after deleting ${paths.join(', ')}, ${asks} tells a lost volume from a new one`, async (t) => {
+      const top = t.testdir();
+      const open = (name: string) => LocalVolumes.open(join(top, name), join(top, 'shared'));
+      const first = await open('first');
+      const second = await open('second');
+      const db = volumeOf('db', second);
+      writeFileSync(join(await first.folderOf(db), 'rows'), 'rows');
+      for (const path of paths) rmSync(join(first.folder, path), { recursive: true });
+      const node = { 'the same node': first, 'another node': second }[asks] ?? (await open('first'));
+      await t.rejects(node.folderOf(db), { message: /"db" is missing/ });
+      t.ok(existsSync(await node.folderOf(volumeOf('new', second))), 'a new volume gets its folder');
+      await t.rejects((await open('first')).folderOf(db), { message: /"db" is missing/ }, 'the loss stays known');
+      mkdirSync(join(first.folder, 'db'));
+      t.equal(await node.folderOf(db), join(first.folder, 'db'), 'a folder that the user puts back is used');
+    });
+  }
+}
+
+void t.test('a node does not recreate the folder of a deleted cluster', async (t) => {
+  const cluster = join(t.testdir(), 'cluster');
+  const volumes = await LocalVolumes.open(join(cluster, 'node'), join(cluster, 'shared'));
+  rmSync(cluster, { recursive: true });
+  t.equal(volumes.id, undefined);
+  t.notOk(existsSync(cluster));
+});
