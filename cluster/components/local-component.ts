@@ -7,6 +7,8 @@ import { createLog, setStderrPath } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { runtimeFolder } from '../../node/namespaces/node-script.ts';
+import { onMachine } from '../../node/runtime/on-machine.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { allReplicas, fleetName } from '../state/layout/layout.ts';
 import type { Layout, NodePlace } from '../state/layout/layout.ts';
@@ -35,13 +37,18 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
 
-/** Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. */
-function folderGuard(layout: Layout): Part {
+/**
+ * Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. A node with
+ * its own namespaces also ends if its folder was deleted, because only new namespaces can mount a new one.
+ */
+function folderGuard(layout: Layout, realNode?: NodePlace): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((resolve) => {
     cancel = systemClock.every(folderCheckMs, () => {
       if (!existsSync(layout.stateFile))
         resolve(new Error(`${layout.stateFile} was deleted, so this cluster no longer exists`));
+      else if (realNode && !existsSync(runtimeFolder))
+        resolve(new Error(`the node's files in ${realNode.dir} were deleted. Its next start recreates them`));
     });
   });
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
@@ -123,7 +130,8 @@ async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promis
   exitOnUncaughtError(log);
   const { startNode } = await import('./node.ts');
   const { parts, podsEndMs } = await startNode(layout, node, inNode, log);
-  await runUntilSignal([folderGuard(layout), startLogRotation(layout, node.name, log), ...parts], log, podsEndMs);
+  const guard = folderGuard(layout, inNode ? node : undefined);
+  await runUntilSignal([guard, startLogRotation(layout, node.name, log), ...parts], log, podsEndMs);
 }
 
 async function runBalancer(layout: Layout): Promise<void> {
@@ -237,6 +245,7 @@ export async function runLocalComponent(
     else await runReplica(layout, name, readFlags);
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(`${name} could not start: ${machineErrorText(error) ?? messageOf(error)}`, 1, { cause: error });
+    const why = onMachine(machineErrorText(error) ?? messageOf(error));
+    throw new UserError(`${name} could not start: ${why}`, 1, { cause: error });
   }
 }

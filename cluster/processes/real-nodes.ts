@@ -5,9 +5,11 @@ import { searchPath } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { ClusterNamespaces } from '../../node/namespaces/cluster-namespaces.ts';
+import { runtimeFolder } from '../../node/namespaces/node-script.ts';
 import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
+import { kubeletFolderVariable } from '../../node/runtime/on-machine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { linkedMtu, vxlanMtu } from '../state/config/machine-table.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
@@ -120,6 +122,16 @@ export function checkMachinePaths({ nodes }: Layout['config']): void {
   }
 }
 
+/** True if a node's init process still has a deleted folder mounted. No kubelet can work in its namespaces. */
+function hasLostFiles(initPid: number | undefined): boolean {
+  if (initPid === undefined) return false;
+  try {
+    return statSync(`/proc/${initPid}/root${runtimeFolder}`, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false; // we may not look into the node, so keep its containers
+  }
+}
+
 /** Starts a component that outlives this process. A node with real containers runs in its own Linux namespaces. */
 export async function startComponent(layout: Layout, component: string): Promise<void> {
   if (component === routerName) return ensureRouter(layout);
@@ -136,6 +148,8 @@ export async function startComponent(layout: Layout, component: string): Promise
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });
   const { name, dir, addresses, podCidr } = node;
   const namespaces = namespacesOf(layout);
+  const former = namespaces.initOf(name);
+  if (hasLostFiles(former.pid)) await former.kill();
   const init = await namespaces
     .ensureNode({
       name,
@@ -159,6 +173,7 @@ export async function startComponent(layout: Layout, component: string): Promise
       PATH: searchPath(),
       [refusedVariable]: runtime.refusedRules?.join(',') ?? '',
       [hiddenPathsVariable]: JSON.stringify(hiddenPathsOf(layout)),
+      [kubeletFolderVariable]: join(dir, 'kubelet'),
       KUORUM_IMAGES: imagesFolder(),
     },
   };

@@ -41,6 +41,9 @@ export const ownFolders: Readonly<Record<string, string>> = {
   '/run': 'run',
 };
 
+/** The container runtime's state, as the node sees it. A node that has lost this folder cannot run pods. */
+export const runtimeFolder = '/var/lib/kubelet/oci';
+
 /**
  * Turns off ICMP rate limiting, so that clients learn at once that an address is unused.
  * By default, the kernel sends each client only one error a second.

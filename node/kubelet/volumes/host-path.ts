@@ -5,6 +5,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../../api/types/core-v1.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { PathRules } from '../../runtime/hiding/path-rules.ts';
+import { onMachine } from '../../runtime/on-machine.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 
 const directory = ['directory', (found: Stats) => found.isDirectory()] as const;
@@ -78,7 +79,7 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
   const advice = 'add it to nodes.writablePaths in cluster.yaml';
   if (located !== path) {
     place.note(
-      `The node cannot create ${path} on this machine, and uses the substitute ${located}. To use ${path}, create it, copy the substitute's files there, and ${advice}`,
+      `The node cannot create ${path} on this machine, and uses the substitute ${onMachine(located)}. To use ${path}, create it, copy the substitute's files there, and ${advice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
     place.note(`${path} is read-only for this node. To let pods write there, ${advice}`);
