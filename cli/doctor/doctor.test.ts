@@ -65,6 +65,21 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
   });
 });
 
+void t.test('doctor examines the cluster in KUBECONFIG, as status does, unless flags describe another', async (t) => {
+  const dataDir = join(dir, 'elsewhere');
+  const { kubeconfig } = saveState({ ...parseClusterConfig('replicas: 1', 'c'), dataDir }, []);
+  writeFileSync(kubeconfig, '');
+  const before = { cwd: process.cwd(), env: process.env };
+  t.teardown(() => {
+    process.chdir(before.cwd);
+    process.env = before.env;
+  });
+  process.chdir(mkdtempSync(join(dir, 'empty-')));
+  process.env = { ...process.env, KUBECONFIG: kubeconfig };
+  t.hasStrict(await subjectOf({}), { hasData: true, layout: { dataDir } });
+  t.hasStrict(await subjectOf({ name: 'new' }), { hasData: false });
+});
+
 void t.test('doctor finds crashed components, expired certificates and data of a newer Kuorum', async (t) => {
   const dataDir = join(dir, 'data');
   const layout = saveState({ ...parseClusterConfig('replicas: 1\nnodes: {count: 0}', 'c'), dataDir }, []);

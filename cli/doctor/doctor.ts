@@ -84,7 +84,7 @@ type Subject = { readonly layout: Layout; readonly hasData: boolean; readonly wa
 /** Returns the existing cluster's layout, or else the one that `up` would create. Returns a finding on any error. */
 export async function subjectOf(options: UpOptions): Promise<Subject> {
   try {
-    const place = folderToStart(options);
+    const place = folderToStart(options, 'anywhere');
     const { config } = wantedFor(options, place, dataDirFor(place));
     const existing = findState(config.dataDir);
     const wanted = await onWantedPorts(config, options);

@@ -16,7 +16,7 @@ import { originOf } from '../state/project/origin.ts';
 import type { Origin } from '../state/project/origin.ts';
 import { hasCluster, resolveDataDir } from '../state/folders/linked-folder.ts';
 import { fileIn, findFolder } from '../state/project/find-folder.ts';
-import type { ClusterPlace, FoundFolder } from '../state/project/find-folder.ts';
+import type { ClusterPlace, FoundFolder, Search } from '../state/project/find-folder.ts';
 
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;
@@ -34,8 +34,8 @@ const lastingKeys = /^(name|port|network\.(service|pod)Cidr|store\.(endpoints|ca
  * Returns the data folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
  * and ignores a cluster in a parent folder.
  */
-export const folderToStart = (options: UpOptions): FoundFolder =>
-  findFolder(options, (options.name ?? options.port) === undefined ? 'project' : 'here');
+export const folderToStart = (options: UpOptions, search: Search = 'project'): FoundFolder =>
+  findFolder(options, (options.name ?? options.port) === undefined ? search : 'here');
 
 /** The desired cluster, as a CLI command or a caller of the library describes it. */
 export interface Wanted {
