@@ -20,6 +20,7 @@ void t.test('exitMessage finds the reason why a component exited', (t) => {
   t.equal(exitMessage([line({ level: 50, msg: 'store failed: full', error: 'full' })]), 'store failed: full');
   t.equal(exitMessage([ready, line({ msg: 'stopping', signal: 'SIGTERM' })]), 'another program sent it SIGTERM');
   t.equal(exitMessage([ready, 'no JSON', 'null']), undefined, 'a killed process leaves no message');
+  t.equal(exitMessage([line({ level: 50, msg: 'cannot open the ports; trying again' })]), undefined);
   t.equal(exitMessage([]), undefined);
   t.end();
 });

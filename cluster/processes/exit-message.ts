@@ -19,7 +19,7 @@ function summaryOf({ msg = '', error = '' }: LogLine): string {
 
 /**
  * Returns why a component exited, given the last lines of its log: a message that it printed for the user, a signal
- * that it received, or its last error. Undefined if the log shows no reason.
+ * that it received, or its last error that it did not retry. Undefined if the log shows no reason.
  */
 export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;
@@ -29,7 +29,7 @@ export function exitMessage(lines: readonly string[]): string | undefined {
     if (entry === undefined) continue;
     if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)
       return `another program sent it ${entry.signal}`;
-    if ((entry.level ?? 0) >= errorLevel)
+    if ((entry.level ?? 0) >= errorLevel && !entry.msg?.endsWith('trying again'))
       return `${summaryOf(entry)}${entry.time === undefined ? '' : ` (${entry.time})`}`;
     isLast = false;
   }

@@ -169,6 +169,13 @@ const cases: readonly Case[] = [
     field: 'spec.volumes.1',
   },
   {
+    name: 'a killed container that cannot restart without its volume',
+    state: ended(137),
+    events: [event('FailedMount', 'MountVolume.SetUp failed for volume "d" : gone')],
+    what: 'cannot start: its volume d cannot be mounted',
+    field: 'spec.volumes',
+  },
+  {
     name: 'an image pull that began after a temporary mount failure',
     pod: { spec: { containers: [], nodeName: 'n1' } },
     state: waiting('ContainerCreating'),

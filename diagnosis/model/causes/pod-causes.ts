@@ -200,6 +200,9 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const down = nodeDownCause(pod, cluster);
   if (down !== undefined) return down;
   if (phase !== 'Running') return pendingCause(pod, cluster);
+  // a container's last exit does not matter while a volume keeps it from starting again
+  const unmounted = pod.status?.containerStatuses?.some(({ state }) => !state?.running) && mountCause(pod, cluster);
+  if (unmounted) return unmounted;
   return (
     containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? resizeCause(pod) ?? simulationCause(pod, cluster)
   );
