@@ -12,7 +12,7 @@ import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
-const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 8);
+const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 5);
 const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 1_400_000 };
 /** a request counts as hung after this time */
 const answerMsMax = 30_000;

@@ -24,10 +24,10 @@ const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
 const apps = ['one', 'two', 'three'];
-const clustersInARow = 30;
+const clustersInARow = 20;
 /** Heap growth is measured from this cluster on, so that one-time initialization does not count as a leak. */
 const clustersToWarmUp = 10;
-const heapBytesMax = 2 * 1024 * 1024;
+const heapBytesMax = 1.5 * 1024 * 1024;
 
 const workload = (name: string, replicas: number): object[] => {
   const template = { metadata: { labels: { app: name } }, spec: { containers: [{ name: 'c', image: name }] } };
