@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { removeOrEmpty } from '../base/files/data-folder.ts';
 import { namesIn } from './state/folders/folder-content.ts';
-import { findingText } from '../base/system/finding.ts';
+import { throwIfFault } from '../base/system/finding.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
 import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
@@ -64,7 +64,7 @@ export class Cluster {
     await checkConfig(layout, existing, say);
     const warning = clockWarning(layout);
     if (warning !== undefined) say(warning);
-    for (const finding of checkRunFiles(layout)) say(findingText(finding));
+    checkRunFiles(layout).forEach(throwIfFault);
     const planned = plan(wanted, observe(layout, existing));
     for (const note of planned.notes) say(note);
     return planned;

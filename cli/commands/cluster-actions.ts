@@ -7,6 +7,7 @@ import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster
 import {
   Cluster,
   beginStart,
+  checkRunFiles,
   endStart,
   hasWholeKubeconfig,
   healReplicas,
@@ -145,6 +146,7 @@ export async function status(dataDir: string, output: string | undefined): Promi
   const cluster = Cluster.open(dataDir);
   const current = await cluster.status();
   print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
+  for (const finding of checkRunFiles(cluster.layout)) notice(findingText(finding));
   if (current.leaders !== null || current.front.state !== 'running') return;
   // the API may seem silent only because this command lacks a certificate
   const certificates = checkCertificates(cluster.layout);

@@ -1,5 +1,5 @@
-import { rmdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { rmSync, rmdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -48,7 +48,10 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
     removeLeftoverCgroups();
     return layout;
   });
-  for (const links of projects) removeLinks(links);
+  for (const links of projects) {
+    removeLinks(links);
+    rmSync(join(links, 'kubeconfig'), { force: true }); // an editor may have replaced this link with a file
+  }
   const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
   forgetGoneClusters();
   if (!printsResult) return;

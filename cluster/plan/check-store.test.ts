@@ -45,6 +45,9 @@ void t.test('without cluster.json, checkStore names the port that the data was m
   const { dir, peerPort } = layoutOf(config).replicas[0]!;
   cpSync(cluster.optionsOf(0).dataDir, dir, { recursive: true });
   const port = config.port - peerPort + Number(new URL(cluster.optionsOf(0).listenPeerUrls[0]!).port);
-  await t.rejects(checkStore(config, undefined, t.fail), new RegExp(`--replicas 1 --port ${port}\\.`));
-  await t.resolves(checkStore({ ...config, port }, undefined, t.fail));
+  await t.rejects(
+    checkStore(config, undefined, () => {}),
+    new RegExp(`--replicas 1 --port ${port}\\.`),
+  );
+  await t.resolves(checkStore({ ...config, port }, undefined, () => {}));
 });

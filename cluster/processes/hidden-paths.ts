@@ -1,4 +1,4 @@
-import { readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { allPathsOf } from '../../node/namespaces/machine-mounts.ts';
@@ -6,6 +6,7 @@ import { ownFolders } from '../../node/namespaces/node-script.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import type { HiddenPaths } from '../../node/runtime/hiding/path-rules.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { isLink } from '../state/project/links.ts';
 import { clustersFolder } from '../state/project/state-home.ts';
 
 /**
@@ -35,6 +36,12 @@ function homes(): string[] {
   return found.filter((home) => home.startsWith('/') && home !== '/').flatMap(mountedPathsOf);
 }
 
+/** Returns the target of `node-volumes`, if the user has moved that folder to another disk and left a symlink. */
+export function movedVolumes(dataDir: string): string[] {
+  const folder = join(dataDir, 'node-volumes');
+  return isLink(folder) && existsSync(folder) ? [realpathSync(folder)] : [];
+}
+
 /** Returns the host paths that the volumes of this cluster's pods must not expose. */
 export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
   const { hideHome, readablePaths, writablePaths } = config.nodes;
@@ -45,6 +52,12 @@ export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
     homes: homes(),
     linksToHidden: [clustersFolder()],
     hidden: [...ofKuorum, ...(hideHome ? homes() : [])],
-    shown: [...Object.keys(ownFolders), join(dataDir, 'node-volumes'), ...readablePaths, ...writablePaths],
+    shown: [
+      ...Object.keys(ownFolders),
+      join(dataDir, 'node-volumes'),
+      ...movedVolumes(dataDir),
+      ...readablePaths,
+      ...writablePaths,
+    ],
   };
 }

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { type Finding, warning } from '../../base/system/finding.ts';
+import { type Finding, fault } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
 import type { ExportVariables } from './export-variables.ts';
@@ -111,13 +111,13 @@ export function everyComponent(layout: Layout): string[] {
 export const runningComponents = (layout: Layout): string[] =>
   everyComponent(layout).filter((component) => stateOf(layout, component).pid !== undefined);
 
-/** Warns if running components have lost their run files. Their sockets in the same folder may be gone, too. */
+/** Reports running components that have lost their run files. Their sockets in the same folder may be gone, too. */
 export function checkRunFiles(layout: Layout): Finding[] {
   const files = runningComponents(layout).map((component) => runFileOf(layout, component));
   const lost = files.filter((file) => maybeReadJson(file) === undefined).map((file) => basename(file));
   if (lost.length === 0) return [];
-  const text = `${layout.runDir} has lost files of running components (${lost.join(', ')}), so some features may fail`;
-  return [warning('processes', text, 'kuorum down && kuorum up')];
+  const text = `${layout.runDir} has lost files of running components (${lost.join(', ')})`;
+  return [fault('processes', text, 'kuorum down && kuorum up')];
 }
 
 function openLog(layout: Layout, component: string): number {

@@ -18,7 +18,7 @@ import type { Layout, NodePlace } from '../state/layout/layout.ts';
 import { programFolders } from '../state/layout/own-program.ts';
 import { machineRangeOf } from '../state/layout/machine-range.ts';
 import type { RuntimeChoice } from './runtime/choose-runtime.ts';
-import { hiddenPathsOf } from './hidden-paths.ts';
+import { hiddenPathsOf, movedVolumes } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
@@ -27,7 +27,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
   return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
-    writable: [layout.dataDir, imagesFolder(), ...layout.config.nodes.writablePaths],
+    writable: [layout.dataDir, ...movedVolumes(layout.dataDir), imagesFolder(), ...layout.config.nodes.writablePaths],
     visible: [...programFolders(), ...layout.config.nodes.readablePaths],
     apiAddresses: [
       ...layout.apiAddresses,

@@ -148,6 +148,8 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     for (const { name, why, repair } of await stalledLoops(layout, status))
       findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
     findings.push(...outageOf(layout, replicas));
+    for (const { name } of status.nodes.filter(({ state, ready }) => state === 'running' && ready === 'False'))
+      findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
     if (replicas.some(({ problems }) => problems.some(isFullStore)))
       findings.push(fault('data', fullStoreText, fullStoreAdvice));
     for (const alarm of new Set(replicas.flatMap(({ problems }) => problems.filter(isCorruptStore))))
