@@ -1,11 +1,4 @@
-import {
-  corruptStoreAdvice,
-  corruptStoreText,
-  fullStoreAdvice,
-  fullStoreText,
-  isCorruptStore,
-  isFullStore,
-} from '../../client/store-alarms.ts';
+import { alarmsIn } from '../../client/store-alarms.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
@@ -161,8 +154,7 @@ export function statusText(status: ClusterStatus): string {
       residentBytes === 0 ? '-' : mebibytes(residentBytes),
     ]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
-  const isFull = status.replicas.some(({ problems }) => problems.some(isFullStore));
-  const alarms = new Set(status.replicas.flatMap(({ problems }) => problems.filter(isCorruptStore)));
+  const alarms = alarmsIn(status.replicas.flatMap(({ problems }) => problems));
   const change = status.lastLeaderChange;
   const leaders = Object.entries(status.leaders ?? {}).map(([name, holder]) => `  ${name}: ${holder || 'none'}`);
   return [
@@ -174,8 +166,7 @@ export function statusText(status: ClusterStatus): string {
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
     ...damageLines(status.replicas),
-    ...(isFull ? [pc.red(`  NOSPACE: ${fullStoreText}. ${fullStoreAdvice}`)] : []),
-    ...[...alarms].map((alarm) => pc.red(`  CORRUPT: ${corruptStoreText}. ${corruptStoreAdvice(alarm)}`)),
+    ...alarms.map(({ name, text, advice }) => pc.red(`  ${name}: ${text}. ${advice}`)),
     '',
     ...nodeLines,
     ...nodeNotes(status.nodes.map(({ name, runtimeNote }) => ({ name, note: runtimeNote }))).map((line) =>

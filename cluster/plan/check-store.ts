@@ -1,7 +1,5 @@
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
-import { isMissing } from '../../base/files/is-missing.ts';
 import { silentLog } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
@@ -11,6 +9,7 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
+import { namesIn } from '../state/folders/folder-content.ts';
 import { type Layout, type ReplicaPlace, layoutOf } from '../state/layout/layout.ts';
 import { everStarted, hasLog } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
@@ -81,7 +80,7 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
  */
 async function checkLeftReplicas(config: ClusterConfig): Promise<void> {
   const { dataDir } = config;
-  const names = isMissing(dataDir) ? [] : readdirSync(dataDir).filter((name) => /^replica-\d+$/.test(name));
+  const names = namesIn(dataDir).filter((name) => /^replica-\d+$/.test(name));
   const left = names.filter((name) => hasLog({ dir: join(dataDir, name) })).sort();
   if (left.length === 0) return;
   const { replicas } = layoutOf(config);

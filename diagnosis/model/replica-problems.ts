@@ -1,11 +1,4 @@
-import {
-  corruptStoreAdvice,
-  corruptStoreText,
-  fullStoreAdvice,
-  fullStoreText,
-  isCorruptStore,
-  isFullStore,
-} from '../../client/store-alarms.ts';
+import { type StoreAlarm, alarmsIn } from '../../client/store-alarms.ts';
 import { bad, unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
@@ -17,9 +10,8 @@ import type { HaltedNodes, ReplicaView, Stall } from './replicas.ts';
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
 
-const fullCause = bad('is full', `NOSPACE: ${fullStoreText}.`, `${fullStoreAdvice}.`);
-const corruptCause = (alarm: string): Cause =>
-  bad('refuses writes', `CORRUPT: ${corruptStoreText}.`, `${corruptStoreAdvice(alarm)}.`);
+const alarmCause = ({ name, text, advice }: StoreAlarm): Cause =>
+  bad(name === 'NOSPACE' ? 'is full' : 'refuses writes', `${name}: ${text}.`, `${advice}.`);
 
 function causeOf({ name, health, notes, isCutOff, machine, repair }: ReplicaView): Cause | undefined {
   const why = notes.length === 0 ? '' : notes.join('; ').replace(/\.?$/, '.');
@@ -70,9 +62,8 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
   replicas.flatMap((replica) => {
     const cause = causeOf(replica);
     if (cause === undefined) return [];
-    if (replica.notes.some(isFullStore)) return [problemOf(replicaKind, replica.name, fullCause)];
-    const alarm = replica.notes.find(isCorruptStore);
-    if (alarm !== undefined) return [problemOf(replicaKind, replica.name, corruptCause(alarm))];
+    const [alarm] = alarmsIn(replica.notes);
+    if (alarm !== undefined) return [problemOf(replicaKind, replica.name, alarmCause(alarm))];
     const why = `${cause.why} ${outlook(replicas)}`.trim();
     return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });

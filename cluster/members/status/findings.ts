@@ -1,11 +1,4 @@
-import {
-  corruptStoreAdvice,
-  corruptStoreText,
-  fullStoreAdvice,
-  fullStoreText,
-  isCorruptStore,
-  isFullStore,
-} from '../../../client/store-alarms.ts';
+import { alarmsIn, isAlarm } from '../../../client/store-alarms.ts';
 import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
@@ -136,9 +129,10 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     if (state === 'paused') findings.push(halted('processes', `${name} is paused`, resumeCommand(component)));
     const isRemoved = state === 'stopped' && roles[component] === 'removed';
     const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
+    if (reason === undefined) continue;
     const start = damageOf(layout, component)?.repair ?? `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
-    if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
-    else if (reason !== undefined && isStarted && ownComponents(layout).includes(component)) {
+    if (reason.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
+    else if (isStarted && ownComponents(layout).includes(component)) {
       findings.push(halted('processes', `${name} is not running: ${reason}`, start));
     }
   }
@@ -150,12 +144,10 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     findings.push(...outageOf(layout, replicas));
     for (const { name } of status.nodes.filter(({ state, ready }) => state === 'running' && ready === 'False'))
       findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
-    if (replicas.some(({ problems }) => problems.some(isFullStore)))
-      findings.push(fault('data', fullStoreText, fullStoreAdvice));
-    for (const alarm of new Set(replicas.flatMap(({ problems }) => problems.filter(isCorruptStore))))
-      findings.push(fault('data', corruptStoreText, corruptStoreAdvice(alarm)));
+    for (const { text, advice } of alarmsIn(replicas.flatMap(({ problems }) => problems)))
+      findings.push(fault('data', text, advice));
     for (const { name, problems } of replicas)
-      for (const problem of problems.filter((each) => !isFullStore(each) && !isCorruptStore(each)))
+      for (const problem of problems.filter((each) => !isAlarm(each)))
         findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
   }
   return findings.length > 0
