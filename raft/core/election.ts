@@ -1,5 +1,6 @@
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts';
 import type { Raft } from './raft.ts';
+import { knownCommitted } from './sending.ts';
 import type { Message, MessageType, NodeId, Refusal, Term } from './types.ts';
 
 export type Campaign = 'pre-election' | 'election' | 'transfer';
@@ -155,15 +156,10 @@ export function rejectVote(raft: Raft, message: Message): void {
   raft.outbox.send({ type: responseType(message), to: message.from, term: raft.term, reject: true, ...commitInfo });
 }
 
-function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
-  const { committed: commit } = raft.log;
-  const commitTerm = raft.log.termAt(commit);
-  return commit > 0 && commitTerm !== undefined ? { commit, commitTerm } : {};
-}
-
 /**
- * Vote requests and refusals carry the sender's commit index, which is valid in any term. Without that index, elections
- * could get stuck, because a member uses a new configuration only once it knows that the entry is committed:
+ * Vote requests, refusals and `timeout-now` carry the sender's commit index, which is valid in any term. Without it,
+ * elections could get stuck, because a member uses a new configuration only once it knows that the entry is committed:
+ * - the successor of a leader that removed itself would still need that member for its quorum;
  * - a removed member that missed its removal would keep asking for votes;
  * - a leader that removed itself refuses votes because its log is longer, yet others may need its vote (in the
  *   thesis, section 4.2.2, such a leader continues to lead);

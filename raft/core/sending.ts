@@ -1,7 +1,7 @@
 import { totalBytes } from './entry.ts';
 import type { Progress } from './progress/progress.ts';
 import type { Raft } from './raft.ts';
-import type { NodeId } from './types.ts';
+import type { Message, NodeId } from './types.ts';
 
 /**
  * Sends an append (even an empty one), or a snapshot if the entries that the peer needs are compacted. Does nothing
@@ -52,4 +52,11 @@ export function broadcastHeartbeat(raft: Raft, round: string | undefined = raft.
     const commit = Math.min(progress.match, raft.log.committed);
     raft.outbox.send({ type: 'heartbeat', to, term: raft.term, commit, context: round });
   }
+}
+
+/** The fields from which a receiver learns our commit index, whatever its term is. See `learnCommitted`. */
+export function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
+  const { committed: commit } = raft.log;
+  const commitTerm = raft.log.termAt(commit);
+  return commit > 0 && commitTerm !== undefined ? { commit, commitTerm } : {};
 }

@@ -1,5 +1,5 @@
 import type { Raft } from './raft.ts';
-import { sendAppend } from './sending.ts';
+import { knownCommitted, sendAppend } from './sending.ts';
 import type { Message, NodeId, Refusal } from './types.ts';
 
 /**
@@ -50,6 +50,6 @@ export function abortTransfer(raft: Raft): void {
 }
 
 export function sendTimeoutNow(raft: Raft, to: NodeId): void {
-  const { transferReason: context } = raft;
-  raft.outbox.send({ type: 'timeout-now', to, term: raft.term, context: context === '' ? undefined : context });
+  const context = raft.transferReason === '' ? undefined : raft.transferReason;
+  raft.outbox.send({ type: 'timeout-now', to, term: raft.term, context, ...knownCommitted(raft) });
 }

@@ -93,7 +93,7 @@ export interface Message {
   readonly logTerm?: Term;
   readonly entries?: readonly Entry[];
   readonly commit?: LogIndex;
-  /** in vote requests and rejections: the term of the entry at `commit`. A receiver that has this entry commits it */
+  /** in vote requests, rejections and `timeout-now`: the term at `commit`. A receiver that has this entry commits it */
   readonly commitTerm?: Term;
   /** true if the request is rejected. In `heartbeat-resp`: true if no append has arrived since the last heartbeat */
   readonly reject?: boolean;
