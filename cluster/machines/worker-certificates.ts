@@ -9,8 +9,8 @@ import { layoutOf } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import type { OpeningMessage, Request } from '../link/link.ts';
 import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
-import { dueLeafCertificates, leafCertificatesOf, writePair } from '../state/pki/cluster-pki.ts';
-import { readPair } from '../state/pki/pem-files.ts';
+import { dueLeafCertificates, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
+import { readPair, writePair } from '../state/pki/pem-files.ts';
 
 interface SigningRequest {
   readonly name: string;

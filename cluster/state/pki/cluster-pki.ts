@@ -5,10 +5,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { throwIfFault } from '../../../base/system/finding.ts';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
-import { writeWhole, writeWholeSync } from '../../../base/files/write-whole.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
 import { type CaName, caNames, checkAuthorities } from './authorities.ts';
-import { certificateIn, parsed, readCertificate, readPair } from './pem-files.ts';
+import { certificateIn, parsed, readCertificate, readPair, writePair } from './pem-files.ts';
 import type { KeyPair, Subject, Validity } from './certificate.ts';
 
 const caDays = 3650;
@@ -82,12 +82,6 @@ export function leafCertificatesOf({
     ),
     ...(fleet.length > 0 && { [`${fleetName}-server`]: kubeletServer(`system:node:${fleetName}`) }),
   };
-}
-
-/** Writes the key first, because other code assumes that the key exists if the certificate exists. */
-export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
-  await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
-  await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
 }
 
 const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({

@@ -1,22 +1,62 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeWhole } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { KeyPair } from './certificate.ts';
 
-const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR') return '';
+    throw error;
+  }
+}
+
+const damaged = (path: string): UserError =>
+  new UserError(`${path} is missing or damaged. \`kuorum doctor\` shows how to fix it`);
 
 /** Reads a file of the PKI folder. Throws if it is missing or truncated, because OpenSSL's errors name no file. */
 export function readPkiFile(dir: string, file: string): string {
   const pem = textOf(join(dir, file));
   if (/-----END [^-]+-----/.test(pem)) return pem;
-  throw new UserError(`${join(dir, file)} is missing or damaged. \`kuorum doctor\` shows how to fix it`);
+  throw damaged(join(dir, file));
 }
 
-export const readPair = (dir: string, name: string): KeyPair => ({
-  cert: readPkiFile(dir, `${name}.crt`),
-  key: readPkiFile(dir, `${name}.key`),
-});
+function isPair({ cert, key }: KeyPair): boolean {
+  try {
+    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Two files cannot be replaced at once. So a third one holds the new certificate meanwhile, and `readPair` finds a pair
+ * at every moment. The key comes first, because other code assumes that it exists if the certificate exists.
+ */
+export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
+  const file = (ending: string): string => join(dir, `${name}.${ending}`);
+  const isRenewal = existsSync(file('crt'));
+  if (isRenewal) await writeWhole(file('next'), pair.cert, { isDurable: false });
+  await writeWhole(file('key'), pair.key, { isDurable });
+  await writeWhole(file('crt'), pair.cert, { mode: 0o644, isDurable });
+  if (isRenewal) await rm(file('next'), { force: true });
+}
+
+/** Returns a certificate with its own key, also while they are being renewed. */
+export function readPair(dir: string, name: string): KeyPair {
+  const key = readPkiFile(dir, `${name}.key`);
+  const next = { cert: textOf(join(dir, `${name}.next`)), key };
+  if (next.cert !== '' && isPair(next)) return next;
+  const pair = { cert: readPkiFile(dir, `${name}.crt`), key };
+  if (isPair(pair)) return pair;
+  if (readPkiFile(dir, `${name}.key`) !== key) return readPair(dir, name);
+  throw damaged(join(dir, unusableFileOf(dir, name)[0] ?? `${name}.key`));
+}
 
 /** Returns undefined if the file is missing, or if `parse` throws. */
 export function parsed<T>(dir: string, file: string, parse: (pem: string) => T): T | undefined {
