@@ -40,7 +40,15 @@ void t.test('findByJsonPath finds the values of printer columns, and parseJsonPa
     const parsed = parseJsonPath(path);
     t.strictSame(parsed && findByJsonPath(object, parsed), expected, path);
   }
-  for (const bad of ['items', '.a[', '.a[b]', '.a[?(b)]']) t.equal(parseJsonPath(bad), undefined, bad);
+  for (const bad of ['items', '.a[', '.a[b]', '.a[?(b)]', '.a[?(@.b[?(@.c)])]'])
+    t.equal(parseJsonPath(bad), undefined, bad);
+  t.end();
+});
+
+void t.test('steps that reach a value in several ways find it once', (t) => {
+  const deep = (depth: number): unknown => (depth === 0 ? 'x' : [deep(depth - 1)]);
+  t.strictSame(findByJsonPath(deep(60), parseJsonPath('[0,0,-1]'.repeat(60))!), ['x']);
+  t.equal(findByJsonPath(deep(60), parseJsonPath('..[0]'.repeat(30))!).length, 31);
   t.end();
 });
 

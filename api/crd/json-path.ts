@@ -46,7 +46,8 @@ function parseBracket(text: string): Step | undefined {
   const match = filter === null ? null : filterPattern.exec((filter[1] as string).trim());
   if (match === null) return undefined;
   const path = parseJsonPath(match[1] as string);
-  if (path === undefined) return undefined;
+  // as in Kubernetes, a filter cannot contain another one
+  if (path === undefined || path.some((step) => 'filter' in step)) return undefined;
   const [, , operator = '', double, single, bare] = match;
   return { filter: { path, operator, value: double ?? single ?? literal(bare ?? '') } };
 }
@@ -98,11 +99,15 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   return steps;
 }
 
-/** Returns all values at the path, or an empty array if the path does not exist. */
+/** Returns the values at the path. Each stands once, or steps like `[0,0]` and `..` would multiply the work. */
 export function findByJsonPath(value: unknown, path: JsonPath): unknown[] {
-  let found: unknown[] = [value];
-  for (const step of path) found = found.flatMap((each) => follow(each, step));
-  return found;
+  let found = new Set([value]);
+  for (const step of path) {
+    const next = new Set<unknown>();
+    for (const each of found) for (const child of follow(each, step)) next.add(child);
+    found = next;
+  }
+  return [...found];
 }
 
 const childrenOf = (value: unknown): unknown[] =>
