@@ -105,7 +105,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     requests,
     nodeName: node.name,
     podCidr: node.podCidr,
-    sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
+    sharedVolumesFolder: layout.volumesDir,
     // add part of the machine's key, because a machine that later joins with the same name lacks these volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { allPathsOf } from '../../node/namespaces/machine-mounts.ts';
 import { ownFolders } from '../../node/namespaces/node-script.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
@@ -37,13 +37,11 @@ function homes(): string[] {
 }
 
 /** Returns the target of `node-volumes`, if the user has moved that folder to another disk and left a symlink. */
-export function movedVolumes(dataDir: string): string[] {
-  const folder = join(dataDir, 'node-volumes');
-  return isLink(folder) && existsSync(folder) ? [realpathSync(folder)] : [];
-}
+export const movedVolumes = (volumesDir: string): string[] =>
+  isLink(volumesDir) && existsSync(volumesDir) ? [realpathSync(volumesDir)] : [];
 
 /** Returns the host paths that the volumes of this cluster's pods must not expose. */
-export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
+export function hiddenPathsOf({ dataDir, volumesDir, config }: Layout): HiddenPaths {
   const { hideHome, readablePaths, writablePaths } = config.nodes;
   const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder()), config.store.keyFile]
     .filter(Boolean)
@@ -52,12 +50,6 @@ export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
     homes: homes(),
     linksToHidden: [clustersFolder()],
     hidden: [...ofKuorum, ...(hideHome ? homes() : [])],
-    shown: [
-      ...Object.keys(ownFolders),
-      join(dataDir, 'node-volumes'),
-      ...movedVolumes(dataDir),
-      ...readablePaths,
-      ...writablePaths,
-    ],
+    shown: [...Object.keys(ownFolders), volumesDir, ...movedVolumes(volumesDir), ...readablePaths, ...writablePaths],
   };
 }

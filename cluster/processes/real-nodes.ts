@@ -27,7 +27,12 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
   return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
-    writable: [layout.dataDir, ...movedVolumes(layout.dataDir), imagesFolder(), ...layout.config.nodes.writablePaths],
+    writable: [
+      layout.dataDir,
+      ...movedVolumes(layout.volumesDir),
+      imagesFolder(),
+      ...layout.config.nodes.writablePaths,
+    ],
     visible: [...programFolders(), ...layout.config.nodes.readablePaths],
     apiAddresses: [
       ...layout.apiAddresses,

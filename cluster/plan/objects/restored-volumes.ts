@@ -18,7 +18,7 @@ export async function copyRestoredVolumes(
   layout: Layout,
   copied: (from: string, ms: number) => void,
 ): Promise<void> {
-  const folder = join(layout.dataDir, 'node-volumes');
+  const folder = layout.volumesDir;
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
     const name = metadata?.name ?? '';
     const from = spec?.hostPath?.path ?? '';

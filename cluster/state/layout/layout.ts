@@ -48,6 +48,8 @@ export interface Layout {
   readonly pkiDir: string;
   readonly logDir: string;
   readonly runDir: string;
+  /** the data of persistent volumes, which all nodes of this machine share */
+  readonly volumesDir: string;
   readonly balancerUrl: string;
   /** the addresses at which real pods and nodes reach the API servers */
   readonly apiAddresses: readonly string[];
@@ -143,6 +145,7 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
     pkiDir: join(dataDir, 'pki'),
     logDir: join(dataDir, 'logs'),
     runDir: join(dataDir, 'run'),
+    volumesDir: join(dataDir, 'node-volumes'),
     balancerUrl: `https://${host}:${config.port}`,
     apiAddresses: addressesAt(config.network.nodeCidr, 1),
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
