@@ -1,4 +1,5 @@
 /** Creates the paths and operations of the served resources, for the verbs that each resource supports. */
+import { capitalized } from '../../base/text/capitalized.ts';
 import { typeOf } from '../../api/schema/schema.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { Method, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';
@@ -151,7 +152,7 @@ const verbShapes: Readonly<Record<string, VerbShape>> = {
 /** `rbac.authorization.k8s.io`, `v1` → `RbacAuthorizationV1` */
 export function groupVersionWord(group: string, version: string): string {
   const words = (group === '' ? 'core' : group.replace(/\.k8s\.io$/, '')).split('.');
-  return [...words, version].map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
+  return [...words, version].map(capitalized).join('');
 }
 
 const lowerFirst = (word: string): string => word.charAt(0).toLowerCase() + word.slice(1);
@@ -269,7 +270,7 @@ export function resourcePaths(resource: ResourceInfo, schemas: SchemaBuilder): R
     const subType = sub.kind === kind ? typeName : typeOf(of.group, of.version, sub.kind);
     if (subType === undefined) continue;
     const target: Target = { group: of.group, version: of.version, kind: sub.kind, typeName: subType, isCustom };
-    const word = sub.name.charAt(0).toUpperCase() + sub.name.slice(1);
+    const word = capitalized(sub.name);
     for (const verb of sub.verbs) add(`${collection}/{name}/${sub.name}`, verb, target, `${scopeWord}${kind}${word}`);
   }
   return paths;

@@ -1,3 +1,4 @@
+import { capitalized } from '../../base/text/capitalized.ts';
 import { junitFile, xml } from '../junit.ts';
 import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -76,7 +77,7 @@ function checkLines({ name, place, outcome, problems, measured }: Check): string
 export function verdictText({ verdict, scenario, seed, durationMs, faults, checks }: ChaosResult): string {
   const run = `${counted(faults.length, 'fault')} in ${Math.round(durationMs / 1000)} s`;
   return [
-    `${verdict[0]!.toUpperCase()}${verdict.slice(1)} after ${run} (--scenario ${shellQuote(scenario)} --seed ${seed})`,
+    `${capitalized(verdict)} after ${run} (--scenario ${shellQuote(scenario)} --seed ${seed})`,
     ...checks.flatMap(checkLines),
     ...faults.flatMap((record) => (record.note ? [`  ${'note'.padEnd(11)}${faultText(record)}: ${record.note}`] : [])),
   ].join('\n');

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { capitalized } from '../../base/text/capitalized.ts';
 import { systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/text/counted.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -49,7 +50,6 @@ export class LateChange extends Error {
 }
 
 const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom;
-const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /**
  * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match, because

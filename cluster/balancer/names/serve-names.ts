@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { capitalized } from '../../../base/text/capitalized.ts';
 import { asConnecting } from '../../../base/net/as-connecting.ts';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import type { Log } from '../../../base/log.ts';
@@ -189,7 +190,7 @@ export class NamedServices {
     return new PageError({
       status: 503,
       title: 'The Service does not answer',
-      text: text[0]?.toUpperCase() + text.slice(1),
+      text: capitalized(text),
     });
   }
 

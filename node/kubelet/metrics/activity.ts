@@ -1,3 +1,4 @@
+import { capitalized } from '../../../base/text/capitalized.ts';
 import type { PodStatus } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
@@ -122,7 +123,7 @@ export class KubeletActivity {
         namespace,
         pod: name,
         pod_uid: uid,
-        probe_type: `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
+        probe_type: capitalized(kind),
         result: probeResult(outcome),
       };
       countIn(counts, labels);

@@ -1,3 +1,4 @@
+import { capitalized } from '../../../base/text/capitalized.ts';
 import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
@@ -7,7 +8,7 @@ import type { ProbeManagerOptions } from './probe-manager.ts';
 export const probeEvents =
   (recorder: EventRecorder): ProbeManagerOptions['failed'] =>
   ({ pod, container }, kind, { success, output, isError }) => {
-    const name = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
+    const name = capitalized(kind);
     const failure = isError ? 'errored and resulted in unknown state' : 'failed';
     const [reason, how] = success ? ['ProbeWarning', 'warning'] : ['Unhealthy', failure];
     const fieldPath = containerFieldPath(pod, container.name);
