@@ -1,3 +1,4 @@
+import { capitalized } from '../../base/text/capitalized.ts';
 import { UserError } from '../../base/user-error.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
@@ -14,7 +15,7 @@ import type { ReplicaSource } from '../../dashboard/proxy/show-replicas.ts';
 const electionsMax = 20;
 
 function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): ReplicaView {
-  const { name, health, role, term, revision, stopReason, problems, residentBytes, dbSizeBytes } = replica;
+  const { name, health, role, term, revision, stopReason, problems, damage, residentBytes, dbSizeBytes } = replica;
   return {
     name,
     health,
@@ -25,8 +26,8 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
     memoryBytes: residentBytes,
     storeBytes: dbSizeBytes,
     isCutOff,
-    notes: stopReason === null ? problems : [stopReason],
-    ...(replica.damage?.repair && { repair: replica.damage.repair }),
+    notes: stopReason === null ? (damage ? [capitalized(damage.cause)] : problems) : [stopReason],
+    ...(damage?.repair && { repair: damage.repair }),
   };
 }
 

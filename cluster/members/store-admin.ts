@@ -35,8 +35,8 @@ const isAt = ({ peerURLs }: Member, urls: readonly string[]): boolean => peerURL
 export const memberOf = (members: readonly Member[], { peerUrl }: Placed): Member | undefined =>
   members.find((member) => isAt(member, [peerUrl]));
 
-const call = <Res>(member: ReachedMember, method: string, request: object): Promise<Res> =>
-  member.call((client) => callEtcd<Res>(client, method, request, callTimeoutMs));
+const call = <Res>(member: ReachedMember, method: string, request: object, metadata = {}): Promise<Res> =>
+  member.call((client) => callEtcd<Res>(client, method, request, callTimeoutMs, metadata));
 
 const unavailable = (why: string): GrpcError => new GrpcError(grpcCode.unavailable, why);
 
@@ -169,9 +169,11 @@ export class StoreAdmin {
     const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
     return this.#repeat(async () => {
       let lastError: Error = new UserError('no replica is running; start them with `kuorum up`');
-      for (const member of this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b))) {
+      const members = this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b));
+      for (const member of members) {
         try {
-          return await call<Res>(member, method, request);
+          // a member without a leader shall refuse at once if there is another one to ask
+          return await call<Res>(member, method, request, member === members.at(-1) ? {} : { hasleader: 'true' });
         } catch (error) {
           if (!(error instanceof GrpcError && isTransient(error))) throw error;
           lastError = error;

@@ -56,3 +56,9 @@ void t.test('a full store is broken, and the advice is to delete objects', (t) =
   t.match(problem?.cause, { level: /^bad$/, why: /all writes fail\.$/, advice: /^Delete large/ });
   t.end();
 });
+
+void t.test('the advice for a running replica that needs a repair is that repair', (t) => {
+  const [problem] = replicaProblems([{ ...replica('a', 'degraded', ['Unknown']), repair: 'kuorum replace a' }]);
+  t.equal(problem?.cause.advice, 'Run `kuorum replace a`.');
+  t.end();
+});

@@ -1,3 +1,4 @@
+import { capitalized } from '../../base/text/capitalized.ts';
 import { type StoreAlarm, alarmsIn } from '../../client/store-alarms.ts';
 import { bad, unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
@@ -43,7 +44,13 @@ function causeOf({ name, health, notes, isCutOff, machine, repair }: ReplicaView
   }
   return health === 'healthy'
     ? undefined
-    : { id: health, level: 'wait', what: 'is degraded', why, advice: command('logs') };
+    : {
+        id: health,
+        level: 'wait',
+        what: 'is degraded',
+        why,
+        advice: repair === undefined ? command('logs') : run(repair),
+      };
 }
 
 function outlook(replicas: readonly ReplicaView[]): string {
@@ -114,11 +121,7 @@ function waitsFor({ name }: Stall, problem: Problem): boolean {
 /** Adds a problem for each stall. It replaces the problems that wait for that component, and lists their objects. */
 export function withStalls(stalls: readonly Stall[], problems: readonly Problem[]): Problem[] {
   const own = stalls.map((stall) => {
-    const cause = bad(
-      'is blocked',
-      `${stall.why.replace(/^./, (first) => first.toUpperCase())}.`,
-      `Run \`${stall.repair}\`.`,
-    );
+    const cause = bad('is blocked', `${capitalized(stall.why)}.`, `Run \`${stall.repair}\`.`);
     const problem = problemOf('components', stall.name, cause);
     const broken = [problem, ...problems.filter((each) => waitsFor(stall, each))].flatMap((each) => each.broken);
     return { ...problem, broken, count: broken.length, pods: broken.filter(({ kind }) => kind === 'pods').length };

@@ -115,8 +115,8 @@ export interface ReplicaStatus extends ProcessStatus {
    */
   readonly healing: HealingStatus | null;
   /**
-   * the data damage that keeps the replica from starting, or null. `repair` is the command that fixes the damage, or
-   * null if the replica heals automatically
+   * the data damage that keeps the replica from starting or from following the leader, or null. `repair` is the command
+   * that fixes the damage, or null if the replica heals automatically
    */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** its membership change, if one is under way or was interrupted; absent otherwise */
@@ -186,6 +186,20 @@ function withReplicaName(error: string, { members }: MemberDescription): string 
   return named === undefined ? error : `${error} (${named.name})`;
 }
 
+/**
+ * A member that the leader does not know never gets a message. That happens if a majority is put back from copies that
+ * were made before the member joined.
+ */
+async function unknownToLeader(layout: Layout, name: string, own: MemberDescription): Promise<ReplicaStatus['damage']> {
+  const leader = own.leader === '' ? await leadingMember(layout) : undefined;
+  if (leader === undefined || leader.members.some(({ id }) => id === own.id)) return null;
+  return {
+    cause:
+      'the leader does not know its member. If the other replicas come from older copies, only its folder has the later writes, so copy that first',
+    repair: `kuorum replace ${name}`,
+  };
+}
+
 export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
@@ -207,6 +221,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   const named = (change: LeaderChange): LeaderChange => ({ ...change, leader: nameOf(change.leader) });
   const change = member?.lastLeaderChange;
   const role = replicaRoles(layout)[replica.name];
+  const unknown = member && role === undefined ? await unknownToLeader(layout, replica.name, member) : null;
   return {
     ...process,
     ...(role === 'removed' && process.state === 'stopped' && { stopReason: removedReason, isRemoved: true }),
@@ -214,7 +229,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
-    damage: process.state === 'stopped' ? damageOf(layout, replica.name) : null,
+    damage: process.state === 'stopped' ? damageOf(layout, replica.name) : unknown,
     ...((role === 'joins' || role === 'leaves') && { change: role }),
     ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
     role: member?.role ?? null,
@@ -347,14 +362,18 @@ export async function clusterStatus(layout: Layout, viewing = apiView(layout)): 
   };
 }
 
-/** Returns the leading replica. If several claim to lead, the highest term wins. */
-export async function findLeader(layout: Layout): Promise<string | undefined> {
-  const answers = await Promise.all(
-    layout.replicas.map(async (replica) => {
-      if (stateOf(layout, replica.name).state !== 'running') return undefined;
-      const member = await describeMember(layout, replica, askTimeoutMs).catch(() => undefined);
-      return member?.role === 'leader' ? { name: replica.name, term: member.term } : undefined;
-    }),
+/** If several members claim to lead, the highest term wins. */
+async function leadingMember(layout: Layout): Promise<MemberDescription | undefined> {
+  const running = layout.replicas.filter(({ name }) => stateOf(layout, name).state === 'running');
+  const members = await Promise.all(
+    running.map((replica) =>
+      describeMember(layout, replica, askTimeoutMs).then(
+        (member) => ({ ...member, name: replica.name }),
+        () => undefined,
+      ),
+    ),
   );
-  return answers.filter((a) => a !== undefined).sort((a, b) => b.term - a.term)[0]?.name;
+  return members.flatMap((member) => (member?.role === 'leader' ? member : [])).sort((a, b) => b.term - a.term)[0];
 }
+
+export const findLeader = async (layout: Layout): Promise<string | undefined> => (await leadingMember(layout))?.name;

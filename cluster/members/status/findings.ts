@@ -114,6 +114,13 @@ function outageOf(layout: Layout, replicas: readonly ReplicaStatus[]): Finding[]
   return [fault('processes', 'no API server is ready', `kuorum logs ${running.name} --tail 50`)];
 }
 
+function findingsOf({ name, state, problems, damage }: ReplicaStatus): Finding[] {
+  if (state === 'running' && damage?.repair) return [fault('data', `${name}: ${damage.cause}`, damage.repair)];
+  return problems
+    .filter((problem) => !isAlarm(problem))
+    .map((problem) => warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
+}
+
 /** Reports components that are crashed, stopped, paused or unhealthy, and unreachable machines that a quorum needs. */
 export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
@@ -146,9 +153,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
       findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
     for (const { text, advice } of alarmsIn(replicas.flatMap(({ problems }) => problems)))
       findings.push(fault('data', text, advice));
-    for (const { name, problems } of replicas)
-      for (const problem of problems.filter((each) => !isAlarm(each)))
-        findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
+    findings.push(...replicas.flatMap(findingsOf));
   }
   return findings.length > 0
     ? findings
