@@ -168,10 +168,13 @@ function registerVerify(program: Command): void {
   program
     .command('verify')
     .argument('[dir]', `a member's data directory, or ${dataDirText}`)
+    .option('--data-dir <dir>', 'the same as the argument')
     .description('check the data of a stopped cluster or member for damage; changes nothing')
     .addHelpText('after', '\nExamples:\n  kuorum verify\n  kuorum verify m1.etcd\n  kuorum verify m1.etcd/raft')
-    .action(async (dir: string | undefined) => {
-      await (await import('../backup/verify-actions.ts')).verify(dataDirOf({ dataDir: dir }));
+    .action(async (dir: string | undefined, { dataDir }: { dataDir?: string }) => {
+      if (dir !== undefined && dataDir !== undefined)
+        throw new UserError('give the folder only once, without --data-dir');
+      await (await import('../backup/verify-actions.ts')).verify(dataDirOf({ dataDir: dir ?? dataDir }));
     });
 }
 

@@ -28,7 +28,7 @@ void t.test('damageLines announces automatic healing only for replicas that need
   t.strictSame(linesFor('kuorum recover', 'kuorum recover', undefined), [
     'replica-1 is damaged: a bad log',
     'replica-2 is damaged: a bad log',
-    'Healing is impossible without a majority of intact replicas. Run `kuorum recover`, or `kuorum restore FILE`',
+    'Healing is impossible without a majority of intact replicas. Bring the data back, or run `kuorum recover`',
   ]);
   t.end();
 });

@@ -56,9 +56,9 @@ function healingLines({ name, healing, change, isRemoved }: ReplicaStatus): stri
 export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const toRepair = replicas.filter(({ damage }) => damage?.repair);
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
-  const advice = commands.includes('kuorum recover')
-    ? 'Healing is impossible without a majority of intact replicas. Run `kuorum recover`, or `kuorum restore FILE`'
-    : `To rebuild ${toRepair.length === 1 ? 'it' : 'them'} from the other replicas, run ${commands}`;
+  const advice = commands.includes('kuorum replace')
+    ? `To rebuild ${toRepair.length === 1 ? 'it' : 'them'} from the other replicas, run ${commands}`
+    : `Healing is impossible without a majority of intact replicas. Bring the data back, or run ${commands}`;
   const lines = toRepair.map(({ name, damage }) => `${name} is damaged: ${damage?.cause}`);
   return [
     ...replicas.filter((replica) => !toRepair.includes(replica)).flatMap(healingLines),
@@ -81,6 +81,7 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // skip replicas that need a repair: `damageLines` prints the advice for them
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
+  const needsRecovery = replicas.some(({ damage }) => /^kuorum (recover|restore)/.test(damage?.repair ?? ''));
   const isChanging = replicas.some(({ name, change }) => name === startable[0]?.name && change !== undefined);
   const again = startable.length === 1 && !isChanging ? `kuorum start ${plainName(startable[0]!.name)}` : 'kuorum up';
   const whom = startable.length < stopped.length ? 'the undamaged ones' : stopped.length === 1 ? 'it' : 'them';
@@ -89,7 +90,7 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
     ...[...byReason].map(([reason, parts]) =>
       pc.yellow(`  ${parts.map(({ name }) => plainName(name)).join(', ')}: ${reason}`),
     ),
-    ...(startable.length > 0 ? [`To start ${whom} again: \`${again}\``] : []),
+    ...(startable.length > 0 && !needsRecovery ? [`To start ${whom} again: \`${again}\``] : []),
     '',
   ];
 }

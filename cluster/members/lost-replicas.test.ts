@@ -7,7 +7,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { beginStart } from '../plan/start/start-one.ts';
 import { saveState } from '../state/layout/state.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
-import { checkMajorityLeft, lossText, lostReplicas, noteStarted } from './lost-replicas.ts';
+import { checkMajorityLeft, lossText, lostReplicas, noteStarted, repairOf } from './lost-replicas.ts';
 import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
@@ -48,7 +48,7 @@ void t.test('a replica whose folder cannot be read is not lost', (t) => {
   t.end();
 });
 
-void t.test('lossText suggests replace only if the intact replicas are a majority', (t) => {
+void t.test('the advice is replace if a majority is intact, and recover only if any replica is', (t) => {
   for (const replicas of [1, 3, 5]) {
     const layout = newCluster(t, replicas);
     const numbers = layout.replicas.map((_, i) => i + 1);
@@ -60,6 +60,8 @@ void t.test('lossText suggests replace only if the intact replicas are a majorit
       t.equal(text.includes('`kuorum replace replica-1`'), lost < replicas / 2, `${lost} of ${replicas}`);
       t.equal(text.includes('`kuorum recover`'), lost > replicas / 2 && lost < replicas, `${lost} of ${replicas}`);
       t.equal(text.includes('`kuorum restore FILE`'), lost > replicas / 2, `${lost} of ${replicas}`);
+      const repair = lost === replicas ? 'kuorum restore FILE' : lost > replicas / 2 ? 'kuorum recover' : undefined;
+      t.equal(repairOf(layout, 'replica-1'), repair, `${lost} of ${replicas}`);
     }
   }
   t.end();

@@ -98,7 +98,9 @@ export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
 
 /** Returns the command that repairs a damaged replica. Undefined if its next start repairs it automatically. */
 export function repairOf(layout: Layout, replica: string): string | undefined {
-  if (needsRecovery(layout)) return 'kuorum recover';
+  const broken = Object.keys(damagesOf(layout));
+  const voters = votersOf(layout);
+  if (costsMajority(broken, voters)) return broken.length < voters.length ? 'kuorum recover' : 'kuorum restore FILE';
   return canHeal(layout) ? undefined : `kuorum replace ${replica}`;
 }
 
@@ -114,13 +116,14 @@ export function damageOf(layout: Layout, replica: string): { cause: string; repa
   return isForeign ? { cause: 'its data is not that of a current member', repair: `kuorum replace ${replica}` } : null;
 }
 
-/** Throws if so many replicas are damaged that none can be replaced. */
-export function checkDamage(layout: Layout): void {
+/** Throws if so many replicas are damaged that none can be replaced. `startError` has the details for a single one. */
+export function checkDamage(layout: Layout, startError?: unknown): void {
   if (!needsRecovery(layout)) return;
+  const advice = recoveryAdviceFor(layout);
+  if (votersOf(layout).length === 1 && startError instanceof Error)
+    throw new UserError(`${startError.message}\nIt is the only replica, so it cannot be replaced. ${advice}`);
   const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
-  throw new UserError(
-    `${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${recoveryAdviceFor(layout)}`,
-  );
+  throw new UserError(`${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${advice}`);
 }
 
 /** For each stopped replica that must rejoin the store with empty data, returns the cause. */

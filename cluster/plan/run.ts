@@ -124,7 +124,7 @@ export const healReplicas = (layout: Layout, options: RunOptions): Promise<void>
  * Performs the steps that start a cluster.
  * If a membership step fails, the other membership steps are skipped, and the cluster keeps its current members.
  */
-async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
+async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonly string[]> {
   const { layout } = run;
   const { faults } = run.outcome;
   const next = `\`kuorum up\` continues the change${layout.config.machines ? '' : ', and `kuorum scale` with the previous number reverts it'}`;
@@ -145,7 +145,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
-    if (voters.length > 1) checkDamage(layout); // skipped for one replica, where `error` is more detailed
+    checkDamage(layout, error);
     throw error;
   }
   return [...faults.values()];

@@ -261,7 +261,10 @@ void t.test('a damaged log is repaired or refused', async (t) => {
       const damaged = readFileSync(segment);
       const outcome = await cluster.tryRun('up', '--detach');
       refused(t, outcome, message, name);
-      t.match(outcome.stderr, /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n$/m, 'one line');
+      t.match(
+        outcome.stderr,
+        /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n.*`kuorum restore FILE`.*\n$/m,
+      );
       t.comment(outcome.stderr);
       // the replica may truncate only the incomplete record at the end of the file
       const left = readFileSync(segment);

@@ -167,7 +167,7 @@ void t.test('`up` and `status` suggest `kuorum recover` when a majority is damag
   const { stderr } = await cluster.tryRun('up', '--detach');
   t.match(stderr, /replica-1 is damaged: .* is corrupt at byte 0\nreplica-2 is damaged: .*\n.*`kuorum recover`/);
   t.notMatch(stderr, /remove|replace /);
-  t.match(await cluster.run('status'), /majority of intact replicas. Run `kuorum recover`/);
+  t.match(await cluster.run('status'), /majority of intact replicas.* run `kuorum recover`/);
 });
 
 void t.test('reset deletes the cluster and keeps other files in its folder', async (t) => {
