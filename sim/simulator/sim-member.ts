@@ -165,7 +165,9 @@ export class ClusterMember implements SimMember {
   #failed(process: ProcessLifetime, error: Error): void {
     if (this.#process !== process) return;
     this.#sim.note(this.name, () => `exits with an error: ${error.message}`);
-    const expected = this.disk.mayFail || error instanceof MemberRemovedError;
+    // as in etcd, a joining member gives up if no other member answers
+    const isAlone = error.message.includes('could not retrieve cluster information');
+    const expected = this.disk.mayFail || isAlone || error instanceof MemberRemovedError;
     this.#end(false);
     this.life = 'failed';
     this.error = error;
