@@ -1,14 +1,14 @@
 /** True if a problem that a replica reports is the store's alarm for an exceeded quota. */
 const isFullStore = (problem: string): boolean => problem.includes('alarm:NOSPACE');
 
-export const fullStoreText = 'the store has reached its quota, so all writes fail';
-export const fullStoreAdvice =
+const fullStoreText = 'the store has reached its quota, so all writes fail';
+const fullStoreAdvice =
   'Delete large ConfigMaps, Secrets or custom resources; writes resume within a minute. See docs/guides/store-maintenance.md';
 
 /** True for the alarm that the members' data differs. Replicas add the name that it refers to, as in `(replica-3)`. */
 const isCorruptStore = (problem: string): boolean => problem.includes('alarm:CORRUPT');
 
-export const corruptStoreText = 'the replicas have different data, so all writes fail';
+const corruptStoreText = 'the replicas have different data, so all writes fail';
 
 function corruptStoreAdvice(problem: string): string {
   const replica = /\((replica-\d+)\)/.exec(problem)?.[1];
@@ -32,4 +32,12 @@ export function alarmsIn(problems: readonly string[]): StoreAlarm[] {
   for (const problem of new Set(problems.filter(isCorruptStore)))
     alarms.push({ name: 'CORRUPT', text: corruptStoreText, advice: corruptStoreAdvice(problem) });
   return alarms;
+}
+
+/** Returns the alarm that made the store refuse a write with this error message, if any. */
+export function alarmBehind(message: string): StoreAlarm | undefined {
+  if (message.includes('database space exceeded'))
+    return { name: 'NOSPACE', text: fullStoreText, advice: fullStoreAdvice };
+  if (!message.includes('corrupt cluster')) return undefined;
+  return { name: 'CORRUPT', text: corruptStoreText, advice: '`kuorum status` names the replica to replace' };
 }

@@ -183,8 +183,8 @@ export async function up(options: UpOptions): Promise<void> {
   const leavesRunning = ranBefore && !isService;
   const endsHere = options.detach === true || leavesRunning;
   const faultList = faults.map((fault) => `\n  ${fault}`).join('');
-  if (faults.length > 0 && endsHere) throw new UserError(`the cluster works, but some components failed:${faultList}`);
-  if (faults.length > 0) print(pc.yellow(`The cluster works, but some components failed:${faultList}\n`));
+  if (faults.length > 0 && endsHere) throw new UserError(`the cluster is up, but some components failed:${faultList}`);
+  if (faults.length > 0) print(pc.yellow(`The cluster is up, but some components failed:${faultList}\n`));
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) }, notifySocket);

@@ -44,8 +44,11 @@ const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
 const byNumber = (a: ReplicaStatus | NodeStatus, b: ReplicaStatus | NodeStatus): number =>
   a.name.localeCompare(b.name, 'en', { numeric: true });
 
-function copyWarnings(reports: Reports): string[] {
-  const copies = [...reports.values()].flatMap((asked) => answerOf(asked)?.facts?.copies ?? []);
+/** Leaves out a copy that has since taken the place of its original, because a reset would delete the member. */
+function copyWarnings(reports: Reports, hostsOf: (machine: string) => readonly string[]): string[] {
+  const copies = [...reports.values()]
+    .flatMap((asked) => answerOf(asked)?.facts?.copies ?? [])
+    .filter((copy) => !hostsOf(copy.of).includes(copy.host));
   return [...new Map(copies.map((copy) => [`${copy.of} ${copy.host}`, copy])).values()].map(
     ({ of, host, atMs }) =>
       `A copy of machine ${of} connected from ${host} and was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` on the copy, if you have not already. This warning ends after a day`,
@@ -102,6 +105,10 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
       nodes: nodes.map(({ name }) => name),
     };
   });
+  const hostsOf = (name: string): readonly string[] => {
+    const machine = table.machines.find((each) => each.name === name);
+    return addresses.find(({ key }) => key === machine?.key)?.hosts ?? [];
+  };
   const replicas = all.flatMap((share) => share.replicas).sort(byNumber);
   const [refusal] = [...others.values()].flatMap((asked) => (asked.state === 'refused' ? asked.why : []));
   const dismissal = removalReasonOf(layout.config) ?? ([...others.values()].some(answerOf) ? undefined : refusal);
@@ -113,6 +120,6 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     link,
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
-    warnings: [...rivals, ...copyWarnings(reports), ...disagreements(table.machines, reports)],
+    warnings: [...rivals, ...copyWarnings(reports, hostsOf), ...disagreements(table.machines, reports)],
   };
 }

@@ -9,7 +9,7 @@ import { nameSuffix } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TxnResponse } from '../../wire/proto/etcd-types.ts';
 import { ownMachine } from '../state/config/machine-table.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
 import { BusyError } from '../link/messages.ts';
 import type { ReportProgress } from './set-aside.ts';
 import { StoreAdmin } from './store-admin.ts';
@@ -63,6 +63,8 @@ export interface LeaseOptions {
   readonly say: ReportProgress;
   /** how long to wait for the lease; with 0, fails at once if another change is in progress */
   readonly timeoutMs?: number | undefined;
+  /** the replicas whose members the change removes first */
+  readonly leaving?: readonly ReplicaPlace[] | undefined;
 }
 
 export class ChangeLease {
@@ -83,10 +85,15 @@ export class ChangeLease {
     this.#value = Buffer.from(JSON.stringify(this.#own));
   }
 
-  /** Takes the lease, or confirms that it is still held. A worker machine needs none, as it has no voting member. */
+  /**
+   * Takes the lease, or confirms that it is still held. A worker machine needs none, as it has no voting member. Nor does
+   * the removal that ends the alarm CORRUPT: until then, the store refuses the lease to every change.
+   */
   async hold(): Promise<void> {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
     if (this.#stopRenewals === undefined) {
+      const { leaving = [] } = this.#options;
+      if (leaving.length > 0 && (await new StoreAdmin(this.#layout).differs(leaving))) return;
       await retryWhileLeaseHeld(() => this.#take(), this.#options.say, this.#options.timeoutMs);
       this.#stopRenewals = this.#renewRegularly();
     } else if (!(await this.#replace(this.#value))) {

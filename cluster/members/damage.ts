@@ -13,6 +13,8 @@ interface StoreError extends Error {
   readonly code?: string;
 }
 
+const differs = 'its data differs from that of the other replicas';
+
 /**
  * Returns a description of the damage if `error` proves that the member's data is damaged. A full disk, missing
  * permissions, a newer data format and the data of another cluster do not count as damage: a new member would not fix
@@ -26,7 +28,7 @@ export function damageIn(error: unknown, isInTable = false): string | undefined 
     return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
   if (name === 'MemberRemovedError' && isInTable) return 'its data belongs to a member that was removed';
   if (name === 'DataLostError') return 'its database was lost';
-  if (name === 'DataInconsistencyError') return 'its data differs from that of the other replicas';
+  if (name === 'DataInconsistencyError') return differs;
   if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';
   return damageIn(cause, isInTable);
 }
@@ -70,5 +72,9 @@ export const isRejoining = (layout: Layout, replica: string): boolean =>
 /** Returns the text that describes a healing in an event and in `kuorum status`. */
 export function healingText(replica: string, { state, cause, oldData }: Healing): string {
   const kept = oldData === null ? '' : `. Its old data is in ${oldData}`;
-  return `${replica} ${state === 'healed' ? 'joined' : 'is joining'} as a new member, because ${cause}${kept}`;
+  const loss =
+    cause === differs && oldData !== null
+      ? '. If another replica was put back from an older copy, that folder may have acknowledged writes that the cluster lacks'
+      : '';
+  return `${replica} ${state === 'healed' ? 'joined' : 'is joining'} as a new member, because ${cause}${kept}${loss}`;
 }

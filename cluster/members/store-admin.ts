@@ -2,7 +2,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { AlarmMember, Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
-import { alarmAction } from '../../store/etcd/state-machine/alarms.ts';
+import { alarmAction, alarmKind } from '../../store/etcd/state-machine/alarms.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError } from '../../base/user-error.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
@@ -86,9 +86,20 @@ export class StoreAdmin {
     }
   }
 
+  async #alarms(): Promise<AlarmMember[]> {
+    return (await this.call<{ alarms: AlarmMember[] }>('Maintenance/Alarm', { action: alarmAction.get })).alarms;
+  }
+
+  /** True if the alarm CORRUPT says that the data of one of these members differs from that of the others. */
+  async differs(places: readonly Placed[]): Promise<boolean> {
+    const members = await this.list();
+    const ids = places.map((place) => memberOf(members, place)?.ID);
+    return (await this.#alarms()).some(({ alarm, memberID }) => alarm === alarmKind.corrupt && ids.includes(memberID));
+  }
+
   /** Clears the alarms of removed members. CORRUPT would otherwise outlast the member whose data differed. */
   async disarmFormerMembers(): Promise<void> {
-    const { alarms } = await this.call<{ alarms: AlarmMember[] }>('Maintenance/Alarm', { action: alarmAction.get });
+    const alarms = await this.#alarms();
     if (alarms.length === 0) return;
     const members = await this.list();
     // the member ID 0 means that no majority agrees on the data

@@ -1,4 +1,4 @@
-import { fullStoreAdvice, fullStoreText } from '../../client/store-alarms.ts';
+import { alarmBehind } from '../../client/store-alarms.ts';
 
 const status = 'See `kuorum status`';
 
@@ -17,8 +17,6 @@ const explanations: readonly (readonly [RegExp, string])[] = [
     /member not found|already exist|can only promote/,
     'the members have changed meanwhile. See `kuorum member list`, and try again',
   ],
-  [/space exceeded/, `${fullStoreText}. ${fullStoreAdvice}`],
-  [/corrupt cluster/, `the replicas have different data. Replace the replica that the alarm names. ${status}`],
   [
     /permission denied|user name is empty|auth/,
     "the store's authentication refuses the API server's certificate. Grant the role root to the certificate's user",
@@ -27,6 +25,8 @@ const explanations: readonly (readonly [RegExp, string])[] = [
 
 /** Turns an error of etcd's API into a cause and a suggested fix. */
 export function explainRefusal(message: string): string {
+  const alarm = alarmBehind(message);
+  if (alarm !== undefined) return `${alarm.text}. ${alarm.advice}`;
   const known = explanations.find(([pattern]) => pattern.test(message));
   return known?.[1] ?? `the store did not complete the request (${message.replace('etcdserver: ', '')}). ${status}`;
 }

@@ -4,7 +4,7 @@ import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
-import { type Layout, allReplicas } from '../state/layout/layout.ts';
+import { type Layout, type ReplicaPlace, allReplicas, replicaPlace } from '../state/layout/layout.ts';
 import { findState, loadState } from '../state/layout/state.ts';
 import { ChangeLease } from '../members/change-lease.ts';
 import { checkDamage } from '../members/lost-replicas.ts';
@@ -34,7 +34,7 @@ export async function withRun<T>(
 ): Promise<T> {
   const { progress = quiet, say = quiet, what = '`kuorum up`', withLock } = options;
   const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
-  const lease = new ChangeLease(layout, { what, say, timeoutMs: options.turnTimeoutMs });
+  const lease = new ChangeLease(layout, { what, say, timeoutMs: options.turnTimeoutMs, leaving: options.leaving });
   let connected: KubeClient | undefined;
   const run: Run = {
     layout,
@@ -80,6 +80,16 @@ export const planMemberRequest = async (
   { changeTable }: RunOptions = {},
 ): Promise<Step[]> => planMembers(wish, await observeMembers(layout, changeTable));
 
+function leavingFor({ config }: Layout, wish: MemberRequest): ReplicaPlace[] {
+  const isLeaving = (key: string, { name }: ReplicaPlace): boolean =>
+    wish.do === 'remove-machine'
+      ? wish.key === key
+      : (wish.do === 'remove' || wish.do === 'replace') && wish.replica === name;
+  return (config.machines?.machines ?? []).flatMap(({ key, replicas }) =>
+    replicas.map((number) => replicaPlace(config, number)).filter((place) => isLeaving(key, place)),
+  );
+}
+
 /**
  * Takes the lease, and then plans and performs a membership change.
  * Resolves with the folder to which each removed replica's data was moved, by replica name.
@@ -89,7 +99,7 @@ export const changeMembers = (
   wish: MemberRequest,
   options: RunOptions,
 ): Promise<ReadonlyMap<string, string>> =>
-  withRun(layout, options, async (run) => {
+  withRun(layout, { ...options, leaving: leavingFor(layout, wish) }, async (run) => {
     await run.lease.hold();
     await performSteps(await planMemberRequest(layout, wish, options), run);
     return run.oldData;

@@ -105,6 +105,7 @@ void t.test('`status`, `doctor` and `why` name the cure for the alarm CORRUPT, a
     t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-3`/, command);
   await cluster.run('stop', 'replica-1');
   await cluster.run('start', 'replica-1');
+  t.match((await cluster.tryRun('up', '--detach')).stdout, /Warning: the replicas have different data/);
   await cluster.run('replace', 'replica-3');
   t.match(await cluster.kubectl(['create', 'configmap', 'after-alarm']), /created/);
 });
@@ -116,7 +117,7 @@ void t.test('without healing, a replica that cannot start does not stop the othe
   const outcome = await cluster.tryRun('up', '--detach', '--file', file);
   t.equal(outcome.code, 1);
   t.comment(outcome.stderr);
-  t.match(outcome.stderr, /^kuorum: the cluster works, but some components failed:\n {2}replica-2 could not start: /m);
+  t.match(outcome.stderr, /^kuorum: the cluster is up, but some components failed:\n {2}replica-2 could not start: /m);
   t.match(outcome.stderr, /`kuorum replace replica-2`/);
   const status = await cluster.status();
   t.equal(runningOf(status), 'replica-1 replica-3 front node-1');
@@ -134,7 +135,7 @@ void t.test('without healing, `up` does not start a replica that lost its data',
   const up = new Foreground(['up', '--data-dir', cluster.dataDir]);
   t.teardown(() => up.stop('SIGKILL'));
   await up.printed(/replicas 2\/3/);
-  t.match(up.output, /The cluster works, but some components failed:/);
+  t.match(up.output, /The cluster is up, but some components failed:/);
   t.match(up.output, lost);
   t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
   await cluster.run('replace', 'replica-2'); // while `up` is still running

@@ -177,6 +177,17 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await c.until('kuorum member list', /(voter[^]*){3}/), /replica-5 .* voter/);
   });
 
+  await step('only the replica that the alarm CORRUPT names can be replaced, and that ends the alarm', async (t) => {
+    const [, id, port] = /replica-5 +(\w+) .*:(\d+)$/m.exec(await c.ok('kuorum member list'))!;
+    const alarm = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(BigInt(`0x${id}`)) });
+    const tls = '--cacert etcd-ca.crt --cert apiserver-etcd-client.crt --key apiserver-etcd-client.key';
+    const url = `https://127.0.0.1:${Number(port) - 1}/v3/maintenance/alarm`;
+    await c.ok(`cd "$(dirname "$(kuorum kubeconfig --path)")"/pki; curl -fsS ${tls} -d @- ${url}`, alarm);
+    t.match((await b.run('kuorum replace replica-4')).stderr, /the replicas have different data/);
+    await c.ok('kuorum replace replica-5');
+    t.match(await write(b), /created/);
+  });
+
   await step('a machine that leaves deletes its files and disappears from the status', async (t) => {
     t.match((await a.run('kuorum leave')).stderr, /leaving deletes this machine's data. Add --yes/);
     t.match(await a.ok('kuorum leave --yes'), /has left/);

@@ -136,12 +136,11 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     if (state === 'paused') findings.push(halted('processes', `${name} is paused`, resumeCommand(component)));
     const isRemoved = state === 'stopped' && roles[component] === 'removed';
     const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
-    if (reason === undefined) continue;
+    // a replica or node that has left the cluster may still have a run file
+    if (reason === undefined || !ownComponents(layout).includes(component)) continue;
     const start = damageOf(layout, component)?.repair ?? `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
     if (reason.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
-    else if (isStarted && ownComponents(layout).includes(component)) {
-      findings.push(halted('processes', `${name} is not running: ${reason}`, start));
-    }
+    else if (isStarted) findings.push(halted('processes', `${name} is not running: ${reason}`, start));
   }
   if (isStarted) {
     const status = await clusterStatus(layout);

@@ -55,7 +55,7 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   const invite = `Add ${missing === 1 ? 'one more machine' : 'two more machines'} with \`kuorum invite --replica\``;
   const ifGone =
     silent.length > 0
-      ? `. If a machine was reset or is gone for good, run \`kuorum machine remove ${silent[0]!.name}\` instead`
+      ? `. If a machine is gone for good, or \`up\` starts a separate cluster there, run \`kuorum machine remove ${silent[0]!.name}\` instead`
       : '';
   const advice =
     down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners become voters when all have caught up';

@@ -1,3 +1,5 @@
+import { messageOf } from '../../../base/message-of.ts';
+import { alarmBehind } from '../../../client/store-alarms.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isRefusedWrite } from '../../../client/api-errors.ts';
 import { serviceAccounts } from '../../../client/resources.ts';
@@ -14,8 +16,10 @@ import { ensureServiceProxyRights } from './service-proxy-rights.ts';
 const timeoutMs = 120_000;
 const pauseMs = 1_000;
 
+const isRefused = (error: unknown): boolean => isRefusedWrite(error) || alarmBehind(messageOf(error)) !== undefined;
+
 const mayWorkLater = (error: unknown): boolean =>
-  error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefusedWrite(error);
+  error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefused(error);
 
 /**
  * Retries a step while the API server is unreachable or answers 5xx: a slow machine can be overloaded in a cluster's
@@ -35,15 +39,14 @@ export async function untilAnswered(step: () => Promise<void>, clock = systemClo
 }
 
 /**
- * Runs a step that writes objects, and only warns if admission refuses it. The user needs a running cluster to remove
- * the cause.
+ * Runs a step that writes objects, and only warns if admission or an alarm refuses it. The user needs a running cluster
+ * to remove the cause.
  */
 export const unlessRefused = (step: () => Promise<void>, say: ReportProgress): Promise<void> =>
   untilAnswered(step).catch((error: unknown) => {
-    if (!isRefusedWrite(error)) throw error;
-    say(
-      `Warning: ${error.message}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`,
-    );
+    if (!isRefused(error)) throw error;
+    const cause = alarmBehind(messageOf(error))?.text ?? messageOf(error);
+    say(`Warning: ${cause}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`);
   });
 
 /** Pods in the namespace `default` are refused until this account exists, so we do not wait for its controller. */

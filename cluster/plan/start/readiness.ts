@@ -1,4 +1,4 @@
-import { corruptStoreText, fullStoreAdvice, fullStoreText } from '../../../client/store-alarms.ts';
+import { alarmBehind } from '../../../client/store-alarms.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -36,10 +36,9 @@ async function refuseBlocked(client: KubeClient, node: string, checks: number): 
     .resource(namespaces)
     .create({ metadata: { name: 'default' } })
     .catch(messageOf);
-  if (typeof answer === 'string' && answer.includes('database space exceeded'))
-    throw new BlockedNodeError(`${node} cannot start, because ${fullStoreText}\n    ${fullStoreAdvice}`);
-  if (typeof answer === 'string' && answer.includes('corrupt cluster'))
-    throw new BlockedNodeError(`${node} cannot start, because ${corruptStoreText}. See \`kuorum status\``);
+  const alarm = typeof answer === 'string' ? alarmBehind(answer) : undefined;
+  if (alarm !== undefined)
+    throw new BlockedNodeError(`${node} cannot start, because ${alarm.text}\n    ${alarm.advice}`);
   await tryNodeWrite(client, node).catch((error: unknown) => {
     if (!isRefusedWrite(error) || (isWebhookDown(error) && checks < checksForWebhook)) return;
     throw new BlockedNodeError(

@@ -1,6 +1,6 @@
 import type { KubeClient } from '../../../client/types.ts';
 import type { MachineTable, Machines } from '../../state/config/machine-table.ts';
-import type { Layout } from '../../state/layout/layout.ts';
+import type { Layout, ReplicaPlace } from '../../state/layout/layout.ts';
 import type { ChangeLease } from '../../members/change-lease.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 import type { Start } from '../start/start-one.ts';
@@ -22,6 +22,8 @@ export interface RunOptions {
   readonly what?: string;
   /** how long to wait for another machine's change to finish and release the change lease */
   readonly turnTimeoutMs?: number | undefined;
+  /** the replicas that the change removes from a cluster of several machines */
+  readonly leaving?: readonly ReplicaPlace[];
   /** takes the cluster's lock; absent if the caller already holds the lock */
   readonly withLock?: WithLock;
   /** changes the machine table in the store. Set only in the link process, which connects the machines */
