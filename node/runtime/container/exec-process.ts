@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
+import { sleep } from '../../../base/clock.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../new-id.ts';
 import { killIfThere } from './container-processes.ts';
@@ -25,6 +26,7 @@ export interface ExecRequest {
 
 /** The exit codes of OCI runtimes if the process did not start. */
 const notStartedCodes = [126, 127, 255, 1];
+const killRoundsMax = 500;
 
 /** A process that `exec` starts in a running container. */
 export class ExecProcess {
@@ -81,14 +83,18 @@ export class ExecProcess {
   }
 
   /**
-   * Kills the process, or the runtime's `exec` command if the process has no pid yet, and waits for that command to
-   * exit. Does not wait for the process' children to close stdout and stderr.
+   * Kills the process, and then the runtime's `exec` command, which would wait for the process' children to close
+   * stdout and stderr. That command must first start and reap the process, or the process would stay behind.
    */
   async kill(): Promise<void> {
-    const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
-    // use the pid only while the runtime's `exec` command runs. Later, another process may have the same pid
-    const isKilled = pid > 0 && this.#child.exitCode === null && killIfThere(pid);
-    if (!isKilled) this.#child.kill('SIGKILL');
+    const child = this.#child;
+    for (let round = 0; round < killRoundsMax; round++) {
+      const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
+      // use the pid only while the runtime's `exec` command runs. Later, another process may have the same pid
+      if (child.exitCode !== null || child.signalCode !== null || (pid > 0 && !killIfThere(pid))) break;
+      await sleep(20);
+    }
+    child.kill('SIGKILL');
     await this.exitCode.catch(() => {});
     this.stdout.destroy();
     this.stderr.destroy();
