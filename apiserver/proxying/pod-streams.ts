@@ -72,6 +72,7 @@ export const podAttach = command('attach');
 /** Translates between the client's WebSocket and the kubelet's SPDY. Errors go to the client's error channel. */
 async function translate({ ctx, services }: ResourceRequest, target: Target, options: StreamOptions): Promise<void> {
   const client = await acceptWebSocket(ctx, remoteCommandProtocol);
+  const closed = new Promise((resolve) => client.once('close', resolve));
   const first = options.stdout ? channel.stdout : options.stderr ? channel.stderr : channel.error;
   client.send(Buffer.from([first])); // signals that the connection is open
   client.pause();
@@ -85,7 +86,7 @@ async function translate({ ctx, services }: ResourceRequest, target: Target, opt
     channels.send(channel.error, Buffer.from(JSON.stringify(status)), () => channels.close());
     client.resume();
   }
-  await new Promise<void>((resolve) => void client.once('close', () => resolve()));
+  await closed;
 }
 
 async function dialSpdy(egress: Egress, target: Target, protocol: string): Promise<Upgraded> {

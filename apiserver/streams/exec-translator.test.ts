@@ -7,7 +7,14 @@ void t.test('an exec fails if the connection to the node ends before the status'
   for (const end of [(node: Duplex) => node.push(null), (node: Duplex) => node.destroy()]) {
     const events = new EventEmitter();
     const send = (data: Buffer) => data.length > 1 && events.emit('sent', data.subarray(1).toString());
-    const client = Object.assign(events, { protocol: 'v5.channel.k8s.io', readyState: 1, OPEN: 1, send, close() {} });
+    const client = Object.assign(events, {
+      protocol: 'v5.channel.k8s.io',
+      readyState: 1,
+      OPEN: 1,
+      send,
+      close() {},
+      resume() {},
+    });
     const node = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done(), allowHalfOpen: false });
     new ExecTranslator(client as never, node, Buffer.alloc(0), { stdout: true } as never).start();
     end(node);
@@ -15,4 +22,22 @@ void t.test('an exec fails if the connection to the node ends before the status'
     t.hasStrict(JSON.parse(status), { status: 'Failure' });
     events.emit('close');
   }
+});
+
+void t.test('an exec that has ended discards the client’s input, so that it sees the client close', async (t) => {
+  let isPaused = false;
+  const client = Object.assign(new EventEmitter(), {
+    pause: () => (isPaused = true),
+    resume: () => (isPaused = false),
+    close() {},
+    OPEN: 1,
+  });
+  const node = new Duplex({ read() {}, write() {} });
+  new ExecTranslator(client as never, node, Buffer.alloc(0), { stdin: true } as never).start();
+  const input = Buffer.alloc(2 ** 20);
+  client.emit('message', input);
+  t.ok(isPaused);
+  await once(node.destroy(), 'close');
+  client.emit('message', input);
+  t.notOk(isPaused);
 });

@@ -87,6 +87,9 @@ export class ExecTranslator {
 
   #ended(): void {
     if (--this.#open > 0) return;
+    // discard further input, because the client's close frame comes after it
+    this.#inputs.clear();
+    this.#client.resume();
     const status = Buffer.concat(this.#errorChunks);
     // if the node sent no status and the connection broke, report a failure: the output may be incomplete
     const assumed = this.#upstream.destroyed

@@ -76,3 +76,21 @@ void t.test('joinStreams closes one side if the other has already closed', async
   void joinStreams(client, server);
   t.ok(server.destroyed);
 });
+
+void t.test('joinStreams discards the input that an ended server never reads, and delivers its output', async (t) => {
+  const server = new Duplex({ allowHalfOpen: false, read() {}, write() {} });
+  const received: string[] = [];
+  const client = new Duplex({
+    read() {},
+    write(chunk: Buffer, _encoding, done) {
+      received.push(chunk.toString());
+      done();
+    },
+  });
+  const joined = joinStreams(client, server);
+  for (const part of [Buffer.alloc(2 ** 20), Buffer.alloc(2 ** 20), null]) client.push(part);
+  await once(client, 'pause');
+  for (const part of ['bye', null]) server.push(part);
+  await joined;
+  t.strictSame(received, ['bye']);
+});

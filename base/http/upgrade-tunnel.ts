@@ -118,6 +118,8 @@ export async function joinStreams(client: Duplex, server: Duplex): Promise<void>
     if (from.destroyed) to.destroy();
     else from.pipe(to);
   }
+  // a server that has ended may never read the pending input, which would keep its socket open
+  server.once('end', () => server.destroy());
   await Promise.all(closed);
 }
 

@@ -52,7 +52,8 @@ export async function joinAttach(
   process.listeners.add(listener);
   let leave = (): void => {};
   const left = new Promise<void>((resolve) => (leave = resolve));
-  error.once('close', leave);
+  if (error.destroyed) leave();
+  else error.once('close', leave);
   if (stdin !== undefined && hasInput) {
     const fd = openSync(join(folder, 'in'), constants.O_WRONLY | constants.O_NONBLOCK);
     const input = new Socket({ fd, readable: false, writable: true });

@@ -54,8 +54,9 @@ export const failureOf = (error: unknown): object => ({
 /** Returns only the failure message of a status, for clients whose protocol is older than v4.channel.k8s.io. */
 export const plainStatus = (status: object): string => (status as { message?: string }).message ?? '';
 
-/** Flushes and ends stdout and stderr, and then sends `status` on the error stream. */
-export async function endCommand({ error, stdout, stderr }: CommandStreams, status: string): Promise<void> {
+/** Discards stdin, flushes and ends stdout and stderr, and then sends `status` on the error stream. */
+export async function endCommand({ error, stdin, stdout, stderr }: CommandStreams, status: string): Promise<void> {
+  stdin?.destroy(); // unread input would block the connection, and hide its end
   const ended = (stream: Writable | undefined): Promise<void> =>
     new Promise((resolve) => {
       if (stream === undefined || stream.destroyed || stream.writableFinished) resolve();
@@ -70,7 +71,8 @@ export async function endCommand({ error, stdout, stderr }: CommandStreams, stat
 export async function joinExec(process: ExecProcess, streams: CommandStreams): Promise<number> {
   const { error, stdin, stdout, stderr, resize } = streams;
   const leave = (): void => void process.kill();
-  error.once('close', leave);
+  if (error.destroyed) leave();
+  else error.once('close', leave);
   // ignore stream errors: either side may close first, and the exit code is the result
   const ignore = (): void => {};
   const joined = (from: Readable, to: Writable | undefined): Promise<void> => {
