@@ -6,3 +6,9 @@ export const headerBytesMax = 1024 * 1024;
 
 /** After the server ends an upgraded connection, a slow client has this long to read the remaining data. */
 export const lastBytesMs = 600_000;
+
+/**
+ * The period of heartbeats to a client whose input is blocked. If that client dies, its FIN waits behind the unread
+ * input, so only a write can reveal that it is gone.
+ */
+export const blockedHeartbeatMs = 2000;

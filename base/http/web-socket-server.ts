@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
-import { lastBytesMs } from './http-limits.ts';
+import { systemClock, type Clock } from '../clock.ts';
+import { blockedHeartbeatMs, lastBytesMs } from './http-limits.ts';
 
 /** the maximum size of a client's message, as in Kubernetes. Some clients send a whole file in one */
 const messageBytesMax = 32 * 1024 * 1024;
@@ -42,6 +43,7 @@ export function webSocketOf(
   socket: Duplex,
   head: Buffer,
   protocol: string,
+  clock: Clock = systemClock,
 ): Promise<WebSocket> {
   delete request.headers['sec-websocket-protocol'];
   chosenProtocols.set(request, protocol);
@@ -55,6 +57,11 @@ export function webSocketOf(
       webSocket.on('ping', (data: Buffer) => {
         if (webSocket.bufferedAmount <= unreadPongBytesMax) webSocket.pong(data);
       });
+      // a pong needs no answer (RFC 6455, 5.5.3)
+      const stopHeartbeats = clock.every(blockedHeartbeatMs, () => {
+        if (webSocket.isPaused && webSocket.bufferedAmount === 0) webSocket.pong();
+      });
+      socket.once('close', stopHeartbeats);
       resolve(webSocket);
     });
   });

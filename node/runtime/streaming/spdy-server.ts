@@ -4,6 +4,8 @@
  * blocks the connection once its buffer is full.
  */
 import { Duplex } from 'node:stream';
+import { systemClock, type Clock } from '../../../base/clock.ts';
+import { blockedHeartbeatMs } from '../../../base/http/http-limits.ts';
 import {
   controlBit,
   controlFrame,
@@ -21,6 +23,8 @@ import { SpdyHeaderReader } from './spdy-headers.ts';
 const cancelStatus = 5;
 const streamsMax = 1_000;
 const unreadBytesMax = 1024 * 1024;
+/** The id of our pings. Clients do not answer an odd id (SPDY/3.1, 2.6.5); an answer would block behind their input. */
+const heartbeatId = uint32s(0xffff_ffff);
 
 export class SpdyStream extends Duplex {
   readonly id: number;
@@ -84,15 +88,22 @@ export class SpdyStream extends Duplex {
 export type StreamListener = (stream: SpdyStream) => void;
 
 /** Serves one connection until it closes. `head` holds the bytes that arrived with the upgrade request. */
-export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamListener): Promise<void> {
+export async function serveSpdy(
+  socket: Duplex,
+  head: Buffer,
+  onStream: StreamListener,
+  clock: Clock = systemClock,
+): Promise<void> {
   const streams = new Map<number, SpdyStream>();
   const headers = new SpdyHeaderReader();
   let hasReplied = false;
+  let isBlocked = false;
 
   const open = async (flags: number, payload: Buffer): Promise<void> => {
     const id = payload.readUInt32BE(0) & 0x7fff_ffff;
     const found = await headers.read(payload.subarray(10));
-    if (streams.size >= streamsMax || streams.has(id)) throw new Error(`SPDY stream ${id} cannot be opened`);
+    if (socket.destroyed || streams.size >= streamsMax || streams.has(id))
+      throw new Error(`SPDY stream ${id} cannot be opened`);
     const stream = new SpdyStream(id, found, socket, () => streams.delete(id));
     streams.set(id, stream);
     socket.write(controlFrame(frameType.synReply, Buffer.concat([uint32s(id), headerBlock({}, !hasReplied)])));
@@ -100,16 +111,20 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     onStream(stream);
     if ((flags & flagFin) !== 0) await stream.receive(Buffer.alloc(0), true);
   };
+  const ping = (id: Buffer): void => {
+    if (socket.writable && socket.writableLength <= frameBytesMax) socket.write(controlFrame(frameType.ping, id));
+  };
   const handleFrame = async ({ word, flags, payload }: SpdyFrame): Promise<void> => {
     if (word < controlBit) {
+      isBlocked = true;
       await streams.get(word)?.receive(payload, (flags & flagFin) !== 0);
+      isBlocked = false;
       return;
     }
     const kind = word & 0xffff;
     if (kind === frameType.synStream) await open(flags, payload);
     else if (kind === frameType.rstStream) streams.get(payload.readUInt32BE(0))?.destroy();
-    else if (kind === frameType.ping && socket.writable && socket.writableLength <= frameBytesMax)
-      socket.write(controlFrame(kind, payload));
+    else if (kind === frameType.ping && !payload.equals(heartbeatId)) ping(payload);
     else if (kind === frameType.goAway) socket.end();
   };
 
@@ -117,6 +132,7 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
   socket.once('close', () => {
     for (const stream of streams.values()) stream.destroy();
   });
+  const stopHeartbeats = clock.every(blockedHeartbeatMs, () => isBlocked && ping(heartbeatId));
   try {
     const reader = new SpdyFrameReader();
     for (const frame of reader.push(head)) await handleFrame(frame);
@@ -126,6 +142,7 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
   } catch {
     socket.destroy(); // the client broke the protocol or disconnected
   } finally {
+    stopHeartbeats();
     headers.close();
   }
 }
