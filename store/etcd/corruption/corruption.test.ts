@@ -37,7 +37,7 @@ async function damage(cluster: TestCluster, memberIndex: number, letter: number)
   for await (const [key, value] of db.iterator({ gte: r, lt: s, reverse: true, limit: 1 })) {
     const record = parseRecord(key, value.slice());
     record.value[0] = letter;
-    await db.put(key, recordValue({ ...record, hash: 0 }));
+    await db.put(key, recordValue(record));
   }
   await db.close();
 }

@@ -1,6 +1,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { CallPeer, HashRequest, MemberHash } from '../driver/ask-peer.ts';
+import { DataInconsistencyError } from '../state-machine/errors.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
 import { compare } from './verdict.ts';
@@ -16,11 +17,6 @@ export interface StartCheckParts {
 }
 
 const askTimeoutMs = 2000;
-
-/** This member's data differs from that of the others. */
-class DataInconsistencyError extends Error {
-  override name = 'DataInconsistencyError';
-}
 
 async function ask(callPeer: CallPeer, urls: readonly string[], request: HashRequest): Promise<HashAnswer | string> {
   let trouble = 'it has no peer URL';

@@ -107,3 +107,8 @@ export function toGrpcError(error: unknown): unknown {
   if (error instanceof RaftUnavailableError) return etcdError(raftNames[error.kind]);
   return error;
 }
+
+/** This member's data differs from that of the others. */
+export class DataInconsistencyError extends Error {
+  override name = 'DataInconsistencyError';
+}

@@ -17,7 +17,7 @@
 import { etcd } from './command.ts';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
 import type { LoadedRecord } from '../../mvcc/mvcc-store.ts';
-import type { Lease, RecordId, StoredValue } from '../../mvcc/types.ts';
+import type { Lease, RecordId } from '../../mvcc/types.ts';
 
 const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
@@ -61,7 +61,7 @@ export function recordKey(record: RecordId): Uint8Array {
   return key;
 }
 
-export const recordValue = (record: StoredValue): Uint8Array => kvCodec.encode(record);
+export const recordValue = (record: KeyValue): Uint8Array => kvCodec.encode(record);
 
 export function parseRecord(key: Uint8Array, value: Uint8Array): LoadedRecord {
   const sub = ((key[9]! << 24) | (key[10]! << 16) | (key[11]! << 8) | key[12]!) >>> 0;

@@ -1,17 +1,49 @@
-import type { BackendEntry } from '../../backend/backend.ts';
-import { indexKey, jsonValue, parseJson } from './records.ts';
+import type { Backend, BackendEntry } from '../../backend/backend.ts';
+import type { StoreMeta } from '../../mvcc/mvcc-store.ts';
+import { DataInconsistencyError } from './errors.ts';
+import { indexKey, jsonValue, metaKey, parseJson, parseRecord, recordKey, recordValue } from './records.ts';
+
+type Image = AsyncIterable<readonly BackendEntry[]>;
+
+const entryAt = (batch: readonly BackendEntry[], wanted: Uint8Array): BackendEntry | undefined =>
+  batch.find(({ key }) => key.length === wanted.length && Buffer.compare(key, wanted) === 0);
+
+/**
+ * Passes an image on, and throws at its end if it lacks the newest write in `backend`. That happens if other members
+ * were put back from older copies. The restore then fails, which keeps the only copy of such writes.
+ */
+export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): Image {
+  const ownMeta = await backend.get(metaKey);
+  const revision = ownMeta === undefined ? 0 : parseJson<StoreMeta>(ownMeta).revision;
+  const key = recordKey({ modRevision: revision, sub: 0 });
+  const ours = await backend.get(key);
+  if (ours === undefined) return yield* image;
+  // another version may have encoded the same record differently
+  const encoded = (value: Uint8Array): Uint8Array => recordValue(parseRecord(key, value));
+  let isSame: boolean | undefined;
+  let isCompacted = false;
+  for await (const batch of image) {
+    const theirs = entryAt(batch, key);
+    if (theirs) isSame = Buffer.compare(encoded(ours), encoded(theirs.value)) === 0;
+    const meta = entryAt(batch, metaKey);
+    if (meta) isCompacted = parseJson<StoreMeta>(meta.value).compactRevision >= revision;
+    yield batch;
+  }
+  if (isSame ?? isCompacted) return;
+  throw new DataInconsistencyError(
+    `the leader's snapshot lacks this member's write at revision ${revision}, so their data differs. ` +
+      'Keep a copy of its data directory, remove this member, and add a new one in its place',
+  );
+}
 
 /**
  * Sets the applied index in an image (a snapshot's records) to `index`, so that the image covers the log up to there.
  * The image's own index may be lower, if the last entries had no effect on the store (such as a new leader's empty
  * entry). If it is higher, this generator throws, so the restore fails and the old state remains.
  */
-export async function* imageAsOf(
-  index: number,
-  image: AsyncIterable<readonly BackendEntry[]>,
-): AsyncIterable<readonly BackendEntry[]> {
+export async function* imageAsOf(index: number, image: Image): Image {
   for await (const batch of image) {
-    const own = batch.find(({ key }) => Buffer.compare(key, indexKey) === 0);
+    const own = entryAt(batch, indexKey);
     const applied = own === undefined ? 0 : parseJson<number>(own.value);
     if (applied > index) throw new Error(`the snapshot of index ${index} holds a store applied up to ${applied}`);
     yield own === undefined ? batch : batch.filter((entry) => entry !== own);

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { seededRandom } from '../../../base/random.ts';
 import type { AppliedEntry } from '../../../raft/runtime/types.ts';
 import type { BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
@@ -186,13 +187,13 @@ void t.test('a snapshot has the state at the time it was opened, and gives its r
   apply(11, put('x'));
   t.equal(index, 10);
   const other = await open();
-  other.apply(1, put('other'));
+  other.apply(1, put('1'));
   const meta = { index, term: 1, confState: {} as never };
   async function* broken(): AsyncIterable<Uint8Array> {
     yield await Promise.resolve(new Uint8Array(Buffer.from('KUORUM-STORE\x00\x01\x00')));
   }
   await t.rejects(other.machine.restore(meta, broken()), /damaged/);
-  t.equal(keys(other.machine), 'other', 'a broken snapshot changes nothing');
+  t.equal(keys(other.machine), '1', 'a broken snapshot changes nothing');
   await other.machine.restore(meta, chunks);
   t.equal(keys(other.machine), '123456789');
   t.equal(other.machine.durableIndex, 10);
@@ -278,5 +279,36 @@ void t.test('the applied index always agrees with the data (etcd 13766)', async 
   for (const state of backend.states) {
     const [index, found] = state.split(':');
     t.equal(found, '123456789'.slice(0, Number(index)), `after a crash at ${index}`);
+  }
+});
+
+void t.test('a snapshot replaces a store only if it continues its history, or has compacted it', async (t) => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = seededRandom(seed);
+    const [sender, receiver] = [await open(), await open()];
+    const shared = 1 + random.below(6);
+    const own = random.below(2) * (1 + random.below(4));
+    const later = random.below(8);
+    for (let index = 1; index <= shared; index++) {
+      const command = random.below(3) === 0 ? { deleteRange: { key: b('a') } } : put('ab'[random.below(2)]!);
+      for (const { apply } of [sender, receiver]) apply(index, command);
+    }
+    for (let i = 1; i <= own; i++) receiver.apply(shared + i, put('x'));
+    for (let i = 1; i <= later; i++) sender.apply(shared + i, put('a'));
+    const compacted = random.below(sender.machine.state.mvcc.revision + 1);
+    sender.apply(20, { compact: { revision: compacted } });
+    while (sender.machine.state.mvcc.compactPending) await new Promise((resolve) => setImmediate(resolve));
+    const before = receiver.machine.state.mvcc.hash();
+    const { chunks } = await sender.machine.openSnapshot();
+    const error = await receiver.machine.restore({ index: 20, term: 1, confState: {} as never }, chunks).catch(String);
+    if (own === 0) t.equal(error, undefined, `seed ${seed}`);
+    else if (compacted < before.revision) {
+      t.match(error, /^DataInconsistencyError: .* at revision \d+/, `seed ${seed}`);
+      const again = await open(receiver.backend);
+      t.strictSame(again.machine.state.mvcc.hash(), before, `seed ${seed}: the data is kept`);
+      await again.machine.stop();
+    }
+    await sender.machine.stop();
+    await receiver.machine.stop();
   }
 });

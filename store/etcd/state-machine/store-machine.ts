@@ -32,7 +32,7 @@ import {
   replicatedRange,
 } from './records.ts';
 import { OperationCounts } from './operation-counts.ts';
-import { closingAfter, imageAsOf } from './state-image.ts';
+import { closingAfter, continuing, imageAsOf } from './state-image.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { loadState, type StoreState } from './store-state.ts';
 
@@ -289,9 +289,10 @@ export class StoreMachine implements StateMachine {
     await this.#writer.pause();
     const local: BackendEntry[] = [];
     for await (const batch of this.#backend.entries(localRange)) local.push(...batch);
+    const image = continuing(this.#backend, decodeImage(chunks));
     async function* content(): AsyncIterable<readonly BackendEntry[]> {
       yield local;
-      yield* imageAsOf(meta.index, decodeImage(chunks));
+      yield* imageAsOf(meta.index, image);
     }
     await this.#backend.replace(content());
     // restart the writer first, because loading stages deletions that must reach the backend

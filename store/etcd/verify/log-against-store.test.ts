@@ -88,7 +88,7 @@ class Member {
     const record = parseRecord(key, (await this.backend.get(key))!);
     const value = Buffer.from(record.value);
     value[0]! ^= 1;
-    await this.backend.write([{ key, value: recordValue({ ...record, value, hash: 0 }) }]);
+    await this.backend.write([{ key, value: recordValue({ ...record, value }) }]);
   }
 }
 
