@@ -4,6 +4,7 @@ import { systemClock } from '../base/clock.ts';
 import { removeOrEmpty } from '../base/files/data-folder.ts';
 import { namesIn } from './state/folders/folder-content.ts';
 import { throwIfFault } from '../base/system/finding.ts';
+import { checkLimitsToStart } from '../base/system/limit-checks.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
 import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
@@ -66,6 +67,7 @@ export class Cluster {
     if (warning !== undefined) say(warning);
     checkRunFiles(layout).forEach(throwIfFault);
     const planned = plan(wanted, observe(layout, existing));
+    if (planned.stopped.includes('front')) for (const note of checkLimitsToStart()) say(note);
     for (const note of planned.notes) say(note);
     return planned;
   }

@@ -29,6 +29,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
+import { checkOpenFiles, checkProcessLimit } from '../../base/system/limit-checks.ts';
 import { checkFolder } from './folder-check.ts';
 import * as machine from './machine-checks.ts';
 
@@ -41,7 +42,8 @@ async function checkMachine(toStart: number): Promise<Finding[]> {
     machine.checkNode(),
     await machine.checkNativeModules(),
     await checkLoopback(),
-    machine.checkOpenFiles(),
+    checkOpenFiles(),
+    checkProcessLimit(),
     machine.checkMemory(toStart),
     machine.checkProxy(),
     await machine.kubectl(),

@@ -1,12 +1,5 @@
 import t from 'tap';
-import {
-  checkKubectlVersion,
-  checkMemory,
-  checkNativeModules,
-  checkNode,
-  checkOpenFiles,
-  checkProxy,
-} from './machine-checks.ts';
+import { checkKubectlVersion, checkMemory, checkNativeModules, checkNode, checkProxy } from './machine-checks.ts';
 import { checkLoopback } from '../../cluster/plan/start/loopback.ts';
 
 void t.test('checkNode requires 20.18.1 or later', (t) => {
@@ -25,9 +18,6 @@ void t.test('checkNativeModules explains how to build a module that does not loa
 });
 
 void t.test('the checks report machine limits that are too low', async (t) => {
-  t.match(checkOpenFiles(256), { state: /^fault$/, mend: /^ulimit -n 65536$/ });
-  t.hasStrict(checkOpenFiles(4096), { state: 'warning' });
-  t.hasStrict(checkOpenFiles(Infinity), { state: 'ok' });
   t.match(checkMemory(6, 100 * 1024 * 1024), {
     state: /^warning$/,
     text: /100 MiB free, but 6 processes need about 900 MiB/,

@@ -5,7 +5,6 @@ import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { openFilesLimit } from '../../base/system/descriptor-reserve.ts';
 import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
 
@@ -35,16 +34,6 @@ export async function checkNativeModules(load = loaders): Promise<Finding> {
     }
   }
   return ok('native modules', Object.keys(load).join(', '));
-}
-
-const filesMin = 1024;
-const filesEnough = 8192;
-
-export function checkOpenFiles(files = openFilesLimit()): Finding {
-  if (files === Infinity) return ok('open files', 'this system reports no limit');
-  if (files >= filesEnough) return ok('open files', `a process may open ${files} files`);
-  const text = `a process may open only ${files} files, and each connection counts as a file`;
-  return (files < filesMin ? fault : warning)('open files', text, 'ulimit -n 65536');
 }
 
 const processBytes = 150 * 1024 * 1024;

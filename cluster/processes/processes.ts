@@ -9,6 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
 import type { ExportVariables } from './export-variables.ts';
 import { exitMessage } from './exit-message.ts';
+import { machineErrorText } from './lifecycle/machine-error.ts';
 import { componentPids } from './port-owner.ts';
 import { pausedText, plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
@@ -194,7 +195,7 @@ export function openLogToStart(layout: Layout, component: string): { readonly lo
 }
 
 /** Starts a component in the background. It outlives this process. */
-export function startProcess(layout: Layout, component: string): void {
+export async function startProcess(layout: Layout, component: string): Promise<void> {
   if (exportsLogs(component) && !keepsVariables(layout)) saveExportVariables(layout);
   const { log, logBytes } = openLogToStart(layout, component);
   const { words, environment } = programOf(layout, component);
@@ -202,7 +203,10 @@ export function startProcess(layout: Layout, component: string): void {
   const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log], env: environment });
   closeSync(log);
   child.unref();
-  if (child.pid === undefined) throw new UserError(`${component} could not be started: ${program} did not run`);
+  if (child.pid === undefined) {
+    const error = await new Promise<Error>((resolve) => child.once('error', resolve));
+    throw new UserError(`${plainName(component)} could not be started: ${machineErrorText(error) ?? error.message}`);
+  }
   noteStart(layout, component, child.pid, logBytes);
 }
 
@@ -308,7 +312,7 @@ export function stopReasonOf(layout: Layout, component: string): string | undefi
   if (run.killed === true) return 'killed with `kuorum kill`';
   if (run.isStopping === true) return 'stopped by a command';
   const words = exitMessage(linesOfLastRun(layout, component, reasonLines));
-  return `ended by itself: ${words ?? 'its log has no error, so it was probably killed or ran out of memory, or the machine restarted'}`;
+  return `ended by itself: ${words ?? 'its log has no error, so it was probably killed, ran out of memory or processes, or the machine restarted'}`;
 }
 
 /** Resolves when the process has ended and released its ports and files. */

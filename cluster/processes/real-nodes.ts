@@ -144,10 +144,7 @@ export async function startComponent(layout: Layout, component: string): Promise
   if (node !== undefined) keepKubeletConfiguration(layout, node);
   if (node !== undefined) checkMachinePaths(layout.config);
   const runtime = node && (await chosenRuntime(layout, node));
-  if (node === undefined || runtime?.endpoint !== 'oci') {
-    startProcess(layout, component);
-    return;
-  }
+  if (node === undefined || runtime?.endpoint !== 'oci') return startProcess(layout, component);
   const { log, logBytes } = openLogToStart(layout, component);
   closeSync(log);
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { lowLimits } from '../../../base/system/limit-checks.ts';
 import { longWaits } from '../../../base/time/long-wait.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { checkMajorityLeft, lossText, lostReplicas } from '../../members/lost-replicas.ts';
@@ -44,6 +45,12 @@ export function startNow(layout: Layout, component: string): Start {
   return { ...start, begun };
 }
 
+/** Returns a line for each limit of `ulimit` that may have made a start fail. */
+const limitLines = (): string =>
+  lowLimits()
+    .map((text) => `\nLikely cause: ${text}`)
+    .join('');
+
 /** Returns an error with the component's exit message, or with the last lines of its log. */
 function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   const lines = lastLogLines(layout, component, 8, logBytes);
@@ -52,7 +59,7 @@ function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   if (exitText !== undefined)
     return new UserError(`${exitText.startsWith(component) ? '' : `${component}: `}${exitText} (log: ${path})`);
   return new UserError(
-    `${plainName(component)} exited while starting. Run \`kuorum doctor\` to find the cause. Last lines of ${path}:\n  ${lines.join('\n  ')}`,
+    `${plainName(component)} exited while starting. Run \`kuorum doctor\` to find the cause. Last lines of ${path}:\n  ${lines.join('\n  ')}${limitLines()}`,
   );
 }
 
@@ -72,7 +79,7 @@ async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise
     await sleep(pollMs);
   }
   throw new UserError(
-    `${plainName(component)} was not ready after ${readyTimeoutMs / 1000} s (${problem ?? ''}); see \`kuorum logs ${component}\` and \`kuorum doctor\``,
+    `${plainName(component)} was not ready after ${readyTimeoutMs / 1000} s (${problem ?? ''}); see \`kuorum logs ${component}\` and \`kuorum doctor\`${limitLines()}`,
   );
 }
 
