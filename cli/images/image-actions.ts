@@ -1,10 +1,11 @@
 import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
+import { findingText } from '../../base/system/finding.ts';
 import { ImageError } from '../../node/images/image-error.ts';
 import type { NamedImage } from '../../node/images/image-records.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import type { StoredImage } from '../../node/images/image-store.ts';
-import { imagesFolder } from '../../node/images/images-folder.ts';
+import { imagesFolder, imagesFolderFault } from '../../node/images/images-folder.ts';
 import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import { nameOf as fullNameOf, parseReference } from '../../node/images/reference.ts';
 import { sizeText } from '../../node/images/size-text.ts';
@@ -28,7 +29,11 @@ async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T>
     );
   }
   try {
-    return await work(await ImageStore.open(imagesFolder()));
+    const store = await ImageStore.open(imagesFolder()).catch((error: unknown) => {
+      const fault = imagesFolderFault();
+      throw fault === undefined ? error : new UserError(findingText(fault));
+    });
+    return await work(store);
   } catch (error) {
     if (error instanceof ImageError) throw new UserError(error.message, 1, { cause: error });
     throw error;

@@ -1,5 +1,6 @@
+import { join } from 'node:path';
 import t from 'tap';
-import { imagesFolder } from './images-folder.ts';
+import { imagesFolder, imagesFolderFault } from './images-folder.ts';
 
 void t.test('imagesFolder returns a per-user folder, unless KUORUM_IMAGES overrides it', (t) => {
   const cases: [string, NodeJS.ProcessEnv, boolean][] = [
@@ -11,4 +12,10 @@ void t.test('imagesFolder returns a per-user folder, unless KUORUM_IMAGES overri
   ];
   for (const [expected, environment, isOfRoot] of cases) t.equal(imagesFolder(environment, isOfRoot), expected);
   t.end();
+});
+
+void t.test('imagesFolderFault names the variable that moves a store that cannot be created', async (t) => {
+  const top = t.testdir({ file: '' });
+  t.equal(imagesFolderFault(join(top, 'new', 'images')), undefined);
+  t.match(imagesFolderFault(join(top, 'file', 'images')), { text: /file\/images \(ENOTDIR\)$/, mend: /KUORUM_IMAGES/ });
 });

@@ -2,6 +2,9 @@ import { readFileSync } from 'node:fs';
 import { access, chmod, constants, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { checkWritableFolder } from '../../base/files/check-writable.ts';
+import { fault } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 import { ImageError } from './image-error.ts';
 
 /** True for the host's root user. Checks uid_map too, because any user can have uid 0 in a user namespace. */
@@ -22,6 +25,17 @@ export function imagesFolder(
   if (KUORUM_IMAGES) return resolve(KUORUM_IMAGES);
   if (isOfRoot) return '/var/lib/kuorum/images';
   return join(XDG_DATA_HOME || join(HOME || homedir(), '.local/share'), 'kuorum/images');
+}
+
+/** Returns a fault if this user can neither write to the store nor create it. */
+export function imagesFolderFault(store = imagesFolder()): Finding | undefined {
+  try {
+    checkWritableFolder(store);
+    return undefined;
+  } catch (error) {
+    const text = `this user cannot write to the image store ${store} (${(error as NodeJS.ErrnoException).code})`;
+    return fault('image store', text, 'Set KUORUM_IMAGES to a writable folder');
+  }
 }
 
 const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];

@@ -7,7 +7,7 @@ import { parseClusterConfig } from '../../files.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { saveState } from '../../state/layout/state.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
-import { checkData, checkProcesses } from './findings.ts';
+import { checkData, checkProcesses, checkRunningNodes } from './findings.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has a router';
 
@@ -51,4 +51,17 @@ void t.test('checkData suggests the command that repairs a lost replica', (t) =>
     t.match(checkData(layout)[0], { state: /^fault$/, mend: command });
   }
   t.end();
+});
+
+void t.test('checkRunningNodes advises a restart only for simulated nodes that are running', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 2}', 'c.yaml'), dataDir: t.testdir() });
+  mkdirSync(layout.runDir);
+  for (const { dir } of layout.nodes) {
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'runtime-choice.json'), JSON.stringify({ endpoint: 'embedded' }));
+  }
+  t.equal(checkRunningNodes(layout, 'runc').state, 'ok');
+  const run = { pid: process.pid, started: processStartOf(process.pid) };
+  writeFileSync(join(layout.runDir, 'node-2.json'), JSON.stringify(run));
+  t.match(checkRunningNodes(layout, 'runc'), { text: /simulated on node-2$/, mend: /`kuorum down` and `kuorum up`/ });
 });

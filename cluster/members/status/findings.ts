@@ -21,7 +21,8 @@ import { familiesOf } from '../../state/config/network-ranges.ts';
 import { missingNetworkFeature } from '../../processes/runtime/network-note.ts';
 import { probeOci } from '../../processes/runtime/probe-oci.ts';
 import { runtimeProblem } from '../../processes/runtime/probe-runtime.ts';
-import { containerdSocket } from '../../processes/runtime/choose-runtime.ts';
+import { nodeFolderFaults } from '../../processes/runtime/node-folders.ts';
+import { containerdSocket, runtimeOf } from '../../processes/runtime/choose-runtime.ts';
 import { fault, faultOf, ok, warning } from '../../../base/system/finding.ts';
 import type { Finding } from '../../../base/system/finding.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
@@ -66,7 +67,18 @@ export async function checkRuntime(layout: Layout): Promise<Finding[]> {
   const lacks = [missingNetworkFeature(), ...probed.lacks].flatMap((lack) =>
     lack ? [warning('runtime', lack.what, lack.next)] : [],
   );
-  return [...lacks, ok('runtime', `${probed.runtime} runs the containers of all nodes`)];
+  const faults = nodeFolderFaults(layout.dataDir);
+  return [...lacks, ...(faults.length > 0 ? faults : [checkRunningNodes(layout, probed.runtime)])];
+}
+
+/** A node keeps the runtime that it chose at its start, even if the machine can now run real containers. */
+export function checkRunningNodes(layout: Layout, runtime: string): Finding {
+  const names = layout.nodes
+    .filter((node) => runtimeOf(node)?.endpoint === 'embedded' && stateOf(layout, node.name).pid !== undefined)
+    .map(({ name }) => name);
+  if (names.length === 0) return ok('runtime', `${runtime} runs the containers of all nodes`);
+  const text = `${runtime} works now, but containers are still simulated on ${names.join(', ')}`;
+  return warning('runtime', text, 'Run `kuorum down` and `kuorum up`');
 }
 
 async function checkSocket(runtime: string): Promise<Finding> {

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { RuntimeEndpoint } from '../../../node/kubelet/runtime/runtime-connection.ts';
+import { throwIfFault } from '../../../base/system/finding.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
@@ -10,6 +11,7 @@ import { prefersOci } from '../../state/layout/node-network.ts';
 import { autoRuntimeOf } from '../../state/layout/state.ts';
 import type { AutoRuntime } from '../../state/layout/state.ts';
 import { networkNote } from './network-note.ts';
+import { nodeFolderFaults } from './node-folders.ts';
 import { probeOci } from './probe-oci.ts';
 import type { OciProbe } from './probe-oci.ts';
 import { runtimeProblem } from './probe-runtime.ts';
@@ -78,6 +80,7 @@ export async function runtimeForNode(
     const simulate = 'To simulate its pods from now on, run `kuorum up --runtime simulated`';
     throw new UserError(`${node.name} has run real containers, but now ${choice.note}. ${simulate}`);
   }
+  if (choice.endpoint === 'oci') nodeFolderFaults(layout.dataDir).forEach(throwIfFault);
   writeWholeSync(noteFileOf(node), `${JSON.stringify(choice, null, 2)}\n`);
   return choice;
 }

@@ -3,7 +3,9 @@
  * avoids removing software or weakening security wherever there is another way.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import type { Finding } from '../../../base/system/finding.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
+import { checkProcessLimit } from '../../../base/system/limit-checks.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
 import type { TrialReport } from './node-trial.ts';
 
@@ -21,6 +23,7 @@ export interface MachineFacts {
   readonly exists: (path: string) => boolean;
   /** the value of a kernel setting, such as `user.max_user_namespaces` */
   readonly setting: (name: string) => string | undefined;
+  readonly processLimit: () => Finding;
 }
 
 export const thisMachine: MachineFacts = {
@@ -28,6 +31,7 @@ export const thisMachine: MachineFacts = {
   isRoot: process.getuid?.() === 0,
   has: isInstalled,
   exists: existsSync,
+  processLimit: checkProcessLimit,
   setting(name) {
     const file = `/proc/sys/${name.replaceAll('.', '/')}`;
     try {
@@ -40,6 +44,9 @@ export const thisMachine: MachineFacts = {
 
 const install = (packages: readonly string[], { exists, isRoot }: MachineFacts): string =>
   `Run \`${installCommand(packages.join(' '), exists, isRoot)}\``;
+
+/** Root refuses to run another user's cluster. */
+export const sudoAdvice = 'Run Kuorum with `sudo` (root needs a cluster of its own)';
 
 const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgroup/cgroup.controllers');
 
@@ -74,17 +81,37 @@ const settings: readonly (readonly [name: string, refuses: string, allows: strin
   ['kernel.unprivileged_userns_clone', '0', '1'],
 ];
 
-export function namespacesAdvice(machine: MachineFacts): string {
+function namespacesAdvice(error: string, machine: MachineFacts): string {
   const { isRoot, has, setting } = machine;
+  // the trial node fails like this if /tmp is a bind mount of a folder below /opt
+  if (/mount.*Too many levels of symbolic links/.test(error)) return 'Set TMPDIR to a folder outside of bind mounts';
   if (isRoot) return 'If this is a container, start it with `--privileged`';
   const found = settings.find(([name, refuses]) => setting(name) === refuses);
   if (found !== undefined) return `Run \`sudo sysctl -w ${found[0]}=${found[2]}\``;
-  if (setting(appArmorSetting) !== '1') return 'Run Kuorum with `sudo`';
+  if (setting(appArmorSetting) !== '1')
+    return /not permitted|denied/i.test(error) ? sudoAdvice : 'Fix that error and try again';
   if (!has('crun')) return `${install(['crun'], machine)}, because AppArmor lets crun create user namespaces`;
   return (
     "AppArmor lets only programs with a profile create user namespaces: load crun's with `sudo apparmor_parser -r /etc/apparmor.d/crun`. " +
     `If that fails, \`sudo sysctl -w ${appArmorSetting}=0\` allows them for all programs`
   );
+}
+
+/** Returns the cause and the fix if this user's process limit is low enough to make the trial fail. */
+export function processesLack(machine: MachineFacts): MissingFeature | undefined {
+  const { state, text, mend = '' } = machine.processLimit();
+  return state === 'fault' ? { what: text, next: mend } : undefined;
+}
+
+/** Returns the cause and the fix for a trial node that failed to start with this error. */
+export function nodeLack(error: string, machine: MachineFacts): MissingFeature {
+  const [, code, folder] = /^(E[A-Z]+): .*, mkdtemp '(.*)\/[^/]*'$/.exec(error) ?? [];
+  if (folder === undefined)
+    return processesLack(machine) ?? { what: `no node starts (${error})`, next: namespacesAdvice(error, machine) };
+  return {
+    what: `the temporary folder ${folder} cannot be written (${code})`,
+    next: 'Set TMPDIR to a writable folder',
+  };
 }
 
 /**
@@ -102,7 +129,6 @@ export const layersAdvice = ({ isRoot }: MachineFacts): string =>
 /** Returns why these resource limits are not enforced, and the fix. */
 function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): readonly [string, string] {
   const { isRoot, exists } = machine;
-  const sudo = 'Run Kuorum with `sudo`';
   if (isRoot) {
     const move =
       'mkdir /sys/fs/cgroup/init && xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs';
@@ -111,9 +137,13 @@ function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): read
       : ['the required cgroups are missing or read-only', 'If this is a container, start it with `--privileged`'];
   }
   if (!hasCgroupV2(machine)) {
-    return ['ordinary users need cgroup v2 to set limits', `${sudo}, or boot with systemd.unified_cgroup_hierarchy=1`];
+    return [
+      'ordinary users need cgroup v2 to set limits',
+      `${sudoAdvice}, or boot with systemd.unified_cgroup_hierarchy=1`,
+    ];
   }
-  if (!exists('/run/systemd/system')) return ['systemd is not running, so no cgroups are delegated to this user', sudo];
+  if (!exists('/run/systemd/system'))
+    return ['systemd is not running, so no cgroups are delegated to this user', sudoAdvice];
   if (unlimited.includes('memory')) {
     const next = 'Run `sudo loginctl enable-linger $USER`, and start Kuorum with XDG_RUNTIME_DIR=/run/user/$UID';
     return ['this user has no systemd session that delegates cgroups', next];

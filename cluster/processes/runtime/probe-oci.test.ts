@@ -1,4 +1,5 @@
 import t from 'tap';
+import { checkProcessLimit } from '../../../base/system/limit-checks.ts';
 import { probeOci } from './probe-oci.ts';
 
 const debian = ['ip', 'unshare', 'nsenter', 'mount', 'tar', 'crun', 'newuidmap', 'nft', 'script'];
@@ -15,19 +16,30 @@ interface Machine {
   settings?: Record<string, string>;
   isRoot?: boolean;
   platform?: string;
+  /** the value of `ulimit -u` */
+  limit?: number;
   /** the probe starts a trial node. This is that node's report, or its error message if it fails to start */
   trial?: object | string;
 }
 
 /** Returns all the text that the user sees. */
 async function adviceOn(machine: Machine): Promise<string> {
-  const { without = [], also = [], files = [v2, systemd], settings = {}, trial = {}, ...more } = machine;
+  const {
+    without = [],
+    also = [],
+    files = [v2, systemd],
+    settings = {},
+    trial = {},
+    limit = Infinity,
+    ...more
+  } = machine;
   const facts = {
     platform: 'linux',
     isRoot: false,
     has: (name: string) => [...debian, ...also].includes(name) && !without.includes(name),
     exists: (path: string) => files.includes(path),
     setting: (name: string) => settings[name],
+    processLimit: () => checkProcessLimit({ limit, used: 12 }),
     ...more,
   };
   const good = { runtime: 'crun 1.21', refusedRules: [], unlimited: [], hasUsers: true };
@@ -64,7 +76,22 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     /install crun`[^`]*$/,
   ],
   'AppArmor that refuses crun': [{ trial: refusal, settings: appArmor }, /apparmor_parser.* If that fails, .*userns=0/],
-  'an unshare that fails for no known reason': [{ trial: refusal }, /with `sudo`$/],
+  'an unshare that is refused for no known reason': [{ trial: refusal }, /`sudo` \(root needs a cluster of its own\)$/],
+  'a failure that is no refusal': [{ trial: 'ip: unknown command' }, /\(ip: unknown command\)\. Fix that error/],
+  'a missing TMPDIR': [
+    { trial: "ENOENT: no such file or directory, mkdtemp '/nope/kuorum-try-XXXXXX'", settings: appArmor },
+    /^the temporary folder \/nope cannot be written \(ENOENT\)\. Set TMPDIR to a writable folder$/,
+  ],
+  'root with a read-only /tmp': [
+    { trial: "EROFS: read-only file system, mkdtemp '/tmp/kuorum-try-XXXXXX'", isRoot: true },
+    /\(EROFS\)\. Set TMPDIR/,
+  ],
+  'a /tmp that is a bind mount': [
+    { trial: 'mount: /opt: mount(2) system call failed: Too many levels of symbolic links.' },
+    /Set TMPDIR to a folder outside of bind mounts$/,
+  ],
+  'too few processes for a node': [{ trial: 'no output', limit: 30 }, /^this user may run only 30 .*`ulimit -u 8192`/],
+  'too few processes for a container': [{ trial: noContainer, limit: 60 }, /`ulimit -u 8192`/],
   'root in a container': [{ trial: refusal, isRoot: true }, /`--privileged`$/],
   'a kernel without overlayfs': [
     { trial: { layersError: 'unknown type' } },

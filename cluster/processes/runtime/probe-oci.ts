@@ -57,8 +57,10 @@ export async function probeOci(
   const missing = advice.missingPrograms(machine);
   if (missing !== undefined) return { problem: missing };
   const report = await trial(families).catch(messageOf);
-  if (typeof report === 'string') return failed(`no node starts (${report})`, advice.namespacesAdvice(machine));
+  if (typeof report === 'string') return { problem: advice.nodeLack(report, machine) };
   const { layersError, containerError, runtime, refusedRules } = report;
+  const shortage = (layersError ?? containerError) === undefined ? undefined : advice.processesLack(machine);
+  if (shortage !== undefined) return { problem: shortage };
   if (layersError !== undefined)
     return failed(`images cannot be mounted (${layersError})`, advice.layersAdvice(machine));
   if (runtime === undefined) return failed(`no container starts (${containerError})`, advice.containerAdvice(machine));

@@ -2,6 +2,7 @@ import { createConnection } from 'node:net';
 import { startTimeout } from '../../../base/time/timeout.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { messageOf } from '../../../base/user-error.ts';
+import { sudoAdvice } from './machine-advice.ts';
 
 /** Why a container runtime cannot run pods (`what`), and how to fix it (`next`). */
 export interface RuntimeProblem {
@@ -20,8 +21,8 @@ const startIt = 'Start the runtime, for example with `systemctl start containerd
 const socketProblems: Readonly<Record<string, RuntimeProblem>> = {
   ENOENT: problem('the socket does not exist', `${startIt}, or check the path`, true),
   ENOTDIR: problem('the socket does not exist', `${startIt}, or check the path`, true),
-  EACCES: problem('this user has no access to the socket', 'Run kuorum as root'),
-  EPERM: problem('this user has no access to the socket', 'Run kuorum as root'),
+  EACCES: problem('this user has no access to the socket', sudoAdvice),
+  EPERM: problem('this user has no access to the socket', sudoAdvice),
   ECONNREFUSED: problem('no program listens on the socket', startIt),
   ENOTSOCK: problem('the path is not a socket', 'Check the path'),
 };
