@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs';
+import { constants, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -32,6 +32,15 @@ const renewalOf = ({ replicas }: Layout): string =>
     ? 'kuorum up'
     : 'Wait a minute if this worker is running. Otherwise restore the files, or run `kuorum reset` and join again';
 
+const othersMay = (bit: number, path: string): boolean =>
+  ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & bit) !== 0;
+
+/** Returns the admin credentials that other users can read. A closed data folder protects all files in it. */
+const exposedSecrets = ({ dataDir }: Layout): string[] =>
+  othersMay(constants.S_IXOTH, dataDir)
+    ? ['pki/ca.key', 'kubeconfig'].filter((file) => othersMay(constants.S_IROTH, join(dataDir, file)))
+    : [];
+
 /** Checks the files that the cluster uses, and ignores all others in the PKI folder. */
 export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): Finding {
   const { pkiDir } = layout;
@@ -57,7 +66,8 @@ export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): 
   if (expired.length > 0) return warning('certificates', `expired: ${expired.join(', ')}`, 'kuorum up');
   if (!hasWholeKubeconfig(layout))
     return warning('certificates', `${layout.kubeconfig} is missing or damaged`, 'kuorum up');
-  if (((statSync(join(pkiDir, 'ca.key'), { throwIfNoEntry: false })?.mode ?? 0) & 0o004) !== 0)
-    return warning('certificates', 'ca.key is world-readable', `chmod o= ${shellQuote(pkiDir)}/*.key`);
+  const exposed = exposedSecrets(layout);
+  if (exposed.length > 0)
+    return warning('certificates', `world-readable: ${exposed.join(', ')}`, `chmod go= ${shellQuote(layout.dataDir)}`);
   return ok('certificates', `valid until ${rfc3339(Math.min(...ends.map(({ endMs }) => endMs)))}`);
 }
