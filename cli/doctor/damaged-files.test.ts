@@ -11,10 +11,17 @@ import t from 'tap';
 import { findingText } from '../../base/system/finding.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
-import { Cluster, checkRunFiles, dataDirFor, isStoppedByCommand, stateOf } from '../../cluster/cluster.ts';
+import {
+  Cluster,
+  checkRunFiles,
+  dataDirFor,
+  isStoppedByCommand,
+  stateOf,
+  stopReasonOf,
+} from '../../cluster/cluster.ts';
 import { hasCluster, hasLostProject, noteOrigin, parseClusterConfig, saveState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { noteStart } from '../../cluster/processes/processes.ts';
+import { noteStart, hasCrashed, noteAborted } from '../../cluster/processes/processes.ts';
 import { checkAuthorities } from '../../cluster/state/pki/authorities.ts';
 import { dueCertificates, ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { hasWholeKubeconfig, writeKubeconfig } from '../../cluster/state/pki/kubeconfig-file.ts';
@@ -136,3 +143,16 @@ for (const [kind, damage] of Object.entries(damages)) {
     t.equal(stateOf(other.layout, 'replica-1').pid, other.pid);
   });
 }
+
+void t.test('a component that a failed start has stopped says so until `down`', async (t) => {
+  const layout = await newCluster('aborted');
+  fs.mkdirSync(layout.logDir);
+  fs.writeFileSync(join(layout.logDir, 'replica-1.log'), '');
+  const names = ['replica-1', 'front'];
+  for (const name of names) noteAborted(layout, name);
+  const reasons = (): unknown[] => names.map((name) => stopReasonOf(layout, name));
+  t.strictSame(reasons(), ['stopped because the cluster failed to start', 'never started']);
+  t.notOk(hasCrashed(layout, 'replica-1'));
+  await down(layout.dataDir);
+  t.strictSame(reasons(), ['stopped by a command', 'never started']);
+});

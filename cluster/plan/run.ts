@@ -4,13 +4,13 @@ import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
-import { type Layout, type ReplicaPlace, allReplicas, replicaPlace } from '../state/layout/layout.ts';
+import { type Layout, type ReplicaPlace, allReplicas, replicaPlace, routerName } from '../state/layout/layout.ts';
 import { findState, loadState } from '../state/layout/state.ts';
 import { ChangeLease } from '../members/change-lease.ts';
 import { checkDamage } from '../members/lost-replicas.ts';
 import { quorumOf } from '../members/majority.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
-import { stateOf } from '../processes/processes.ts';
+import { stateOf, noteAborted } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { observeMembers } from './observe-members.ts';
 import { damagedReplicas, replicasToHeal } from '../members/lost-replicas.ts';
@@ -154,6 +154,7 @@ async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonl
     // do not stop components that have exited on their own, so that the status still shows why
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
+    if (run.options.signal?.aborted !== true) for (const name of [...stopped, routerName]) noteAborted(layout, name);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
     checkDamage(layout, error);
     throw error;

@@ -35,6 +35,8 @@ interface RunFile {
   readonly killed?: boolean;
   /** true once a command has begun to stop it */
   readonly isStopping?: boolean;
+  /** true if the cluster failed to start, and the command therefore stopped this component */
+  readonly isAborted?: boolean;
   /** describes the data corruption that made a replica stop */
   readonly damage?: string;
   /** true if `pid` is a shell that restarts the component. The component is that shell's only child */
@@ -233,11 +235,7 @@ export function noteStart(
 }
 
 /** Records in the run file why a component's process is ending. */
-export function noteEnd(
-  layout: Layout,
-  component: string,
-  why: Pick<RunFile, 'killed' | 'isStopping' | 'damage' | 'hasNoClients'>,
-): void {
+export function noteEnd(layout: Layout, component: string, why: Partial<RunFile>): void {
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), ...why }), {
       isDurable: false,
@@ -245,6 +243,12 @@ export function noteEnd(
   } catch {
     // ignore a full disk: the process must still end, even if `kuorum status` then cannot show why
   }
+}
+
+/** Records that a failed start has left a component stopped, unless it has its own reason or was never started. */
+export function noteAborted(layout: Layout, component: string): void {
+  if (readRun(layout, component) === undefined && existsSync(logFileOf(layout, component)))
+    noteEnd(layout, component, { pid: 0, started: '', isStopping: true, isAborted: true });
 }
 
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
@@ -310,6 +314,7 @@ export function stopReasonOf(layout: Layout, component: string): string | undefi
   const run = readRun(layout, component);
   if (run === undefined) return existsSync(logFileOf(layout, component)) ? 'stopped by a command' : 'never started';
   if (run.killed === true) return 'killed with `kuorum kill`';
+  if (run.isAborted === true) return 'stopped because the cluster failed to start';
   if (run.isStopping === true) return 'stopped by a command';
   const words = exitMessage(linesOfLastRun(layout, component, reasonLines));
   return `ended by itself: ${words ?? 'its log has no error, so it was probably killed, ran out of memory or processes, or the machine restarted'}`;
