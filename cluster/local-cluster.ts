@@ -33,6 +33,7 @@ import { checkNodesSeeProgram, healthyOf, votingInStore } from './plan/start/res
 import { startOne } from './plan/start/start-one.ts';
 import { clusterStatus, findLeader } from './members/status/cluster-status.ts';
 import type { ClusterStatus } from './members/status/cluster-status.ts';
+import { refuseRoot } from './state/folders/cluster-owner.ts';
 
 const quiet = (): void => {};
 
@@ -58,6 +59,7 @@ export class Cluster {
    * UserError if that state cannot be reached.
    */
   static async plan(wanted: Wanted, say: ReportProgress = quiet): Promise<Plan> {
+    refuseRoot(wanted.config.dataDir);
     const existing = findState(wanted.config.dataDir);
     const machines = existing?.config.machines;
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
@@ -119,6 +121,7 @@ export class Cluster {
 
   /** Starts a component. Resolves with the milliseconds until it was ready. */
   async startComponent(name: string): Promise<number> {
+    refuseRoot(this.layout.dataDir);
     return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
   }
 
@@ -138,14 +141,17 @@ export class Cluster {
    * Resolves with the PID, if the component has its own process.
    */
   async kill(name: string, kubeletOnly = false): Promise<number | undefined> {
+    refuseRoot(this.layout.dataDir);
     return this.#halt(name, 'killed') ? undefined : killComponent(this.layout, name, kubeletOnly);
   }
 
   async pause(name: string): Promise<number | undefined> {
+    refuseRoot(this.layout.dataDir);
     return this.#halt(name, 'paused') ? undefined : pauseComponent(this.layout, name);
   }
 
   async resume(name: string): Promise<number | undefined> {
+    refuseRoot(this.layout.dataDir);
     return this.#halt(name, undefined) ? undefined : resumeComponent(this.layout, name);
   }
 

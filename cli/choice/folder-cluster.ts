@@ -1,16 +1,17 @@
 import { existsSync } from 'node:fs';
-import { dataDirOf, loadState } from '../../cluster/files.ts';
+import { dataDirOf, loadState, NoAccessError } from '../../cluster/files.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 
 /** Returns the cluster that --data-dir or --file selects, or else the current folder's cluster, if there is one. */
 export function folderCluster(place: ClusterPlace): Layout | undefined {
-  const dataDir = dataDirOf(place);
   const isNamed = place.dataDir !== undefined || place.file !== undefined;
-  if (!isNamed && !existsSync(dataDir)) return undefined;
+  let dataDir: string | undefined;
   try {
-    return loadState(dataDir);
+    dataDir = dataDirOf(place);
+    return isNamed || existsSync(dataDir) ? loadState(dataDir) : undefined;
   } catch (error) {
-    if (isNamed) throw error;
-    return undefined;
+    // the command may target another cluster, so an unusable one in this folder is no error
+    if (!isNamed && (dataDir !== undefined || error instanceof NoAccessError)) return undefined;
+    throw error;
   }
 }

@@ -10,7 +10,7 @@ import { builtInScenarios } from '../../chaos/scenario/built-in.ts';
 import { readScenario } from '../../chaos/scenario/read-scenario.ts';
 import { fitScenario, hasFaultOf, hasNeed, withVersionChanges } from '../../chaos/scenario/scenario.ts';
 import type { ClusterCapabilities, Scenario } from '../../chaos/scenario/scenario.ts';
-import { hasCluster, loadState } from '../../cluster/files.ts';
+import { hasCluster, loadState, refuseRoot } from '../../cluster/files.ts';
 import { namespacesOf } from '../../cluster/cluster.ts';
 import { refuse, timeOf, wholeNumber } from './fault-flags.ts';
 
@@ -80,6 +80,7 @@ function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: stri
   if (ignored.length > 0)
     tell(`the running cluster stays as it is, so these keys of the scenario have no effect: ${ignored.join(', ')}`);
   const layout = loadState(resolve(flags.dataDir!));
+  refuseRoot(layout.dataDir);
   const nodes = layout.nodes.map(({ name }) => name);
   const hasContainers = nodes.some((name) => namespacesOf(layout).initOf(name).pid !== undefined);
   const lacks = {

@@ -28,7 +28,14 @@ import {
   withClusterLock,
   writeKubeconfig,
 } from '../../cluster/cluster.ts';
-import { DamagedStateError, loadState, loadStateOrDefaults } from '../../cluster/files.ts';
+import {
+  DamagedStateError,
+  loadState,
+  loadStateOrDefaults,
+  isRootOnUsersCluster,
+  refuseRoot,
+} from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
 import { checkCertificates } from '../doctor/certificate-check.ts';
 import { statusText } from '../status/status-text.ts';
@@ -127,11 +134,16 @@ async function startWithoutHealing(dataDir: string, component: string): Promise<
 }
 
 export async function down(dataDir: string): Promise<void> {
-  await changeCluster(dataDir, async (layout) => {
+  const stopAll = async (layout: Layout): Promise<void> => {
     await longWaits.during('the components to stop', new Cluster(layout).stop());
     noteStarted(layout); // the command that started the replicas may have died before it recorded their start
     print(`${layout.config.name} stopped; its data is kept in ${layout.dataDir}`);
-  }).catch(async (error: unknown) => {
+  };
+  // root only stops a user's cluster, because `changeCluster` may also write files
+  const stopping = isRootOnUsersCluster(dataDir)
+    ? withClusterLock(dataDir, () => stopAll(loadState(dataDir)))
+    : changeCluster(dataDir, stopAll);
+  await stopping.catch(async (error: unknown) => {
     if (!(error instanceof DamagedStateError)) throw error;
     // the run files name the processes, so they can be stopped without the settings
     await withClusterLock(dataDir, () => new Cluster(loadStateOrDefaults(dataDir)).stop());
@@ -162,6 +174,7 @@ export interface KubeconfigOptions {
 
 export async function kubeconfig(dataDir: string, { path, merge, context }: KubeconfigOptions): Promise<void> {
   const layout = loadState(dataDir);
+  if (merge !== undefined || !hasWholeKubeconfig(layout)) refuseRoot(dataDir);
   if (merge === undefined) {
     if (context !== undefined) throw new UserError('--context needs --merge, too');
     if (!hasWholeKubeconfig(layout)) writeKubeconfig(layout);

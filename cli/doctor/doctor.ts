@@ -18,7 +18,7 @@ import {
   wantedFor,
 } from '../../cluster/cluster.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
-import { componentsOf, removalReasonOf, findState, layoutOf } from '../../cluster/files.ts';
+import { componentsOf, removalReasonOf, findState, layoutOf, refuseRoot } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../../cluster/files.ts';
 import { readableErrorText } from '../../cluster/process.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
@@ -88,6 +88,7 @@ export async function subjectOf(options: UpOptions): Promise<Subject> {
   try {
     const place = folderToStart(options, 'anywhere');
     const { config } = wantedFor(options, place, dataDirFor(place));
+    refuseRoot(config.dataDir);
     const existing = findState(config.dataDir);
     const wanted = await onWantedPorts(config, options);
     return { layout: existing ?? layoutOf(wanted), hasData: existing !== undefined, wanted };

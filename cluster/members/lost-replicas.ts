@@ -8,6 +8,7 @@ import { notedDamageOf, stateOf, stopReasonOf } from '../processes/processes.ts'
 import { isRestored, startedReplicas, updateState } from '../state/layout/state.ts';
 import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
+import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
 
 /**
  * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the `store` folder: a member can rebuild that
@@ -29,7 +30,8 @@ export function everStarted(layout: Layout): readonly string[] {
 /** Saves the result of `everStarted` in the cluster's state, and returns it. */
 export function noteStarted(layout: Layout): readonly string[] {
   const started = everStarted(layout);
-  if (started.length !== startedReplicas(layout.dataDir)?.length) updateState(layout.dataDir, { started });
+  const hasChanged = started.length !== startedReplicas(layout.dataDir)?.length;
+  if (hasChanged && !isRootOnUsersCluster(layout.dataDir)) updateState(layout.dataDir, { started });
   return started;
 }
 

@@ -20,6 +20,7 @@ import { type Plan, layoutDuring, plan } from './plan.ts';
 import { StartOutcome } from './start-outcome.ts';
 import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
+import { refuseRoot } from '../state/folders/cluster-owner.ts';
 
 const quiet = (): void => {};
 /** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
@@ -32,6 +33,7 @@ export async function withRun<T>(
   work: (run: Run) => Promise<T>,
   { voters, isNew }: Pick<Plan, 'voters' | 'isNew'> = { voters: [], isNew: false },
 ): Promise<T> {
+  refuseRoot(layout.dataDir);
   const { progress = quiet, say = quiet, what = '`kuorum up`', withLock } = options;
   const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
   const lease = new ChangeLease(layout, { what, say, timeoutMs: options.turnTimeoutMs, leaving: options.leaving });

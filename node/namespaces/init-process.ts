@@ -1,5 +1,16 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  lchownSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
@@ -107,6 +118,9 @@ export class InitProcess {
     rmSync(`${path}.pid`, { force: true });
     // the script may contain secrets, so its first command deletes its own file
     writeFileSync(path, `rm -f ./${name}\n${program}\n`, { mode: 0o600 });
+    // root may stop a user's cluster, whose init process must be able to read the script
+    const { uid, gid } = statSync(this.folder);
+    if (process.getuid?.() === 0 && uid !== 0) lchownSync(path, uid, gid);
     const commands = openSync(join(this.folder, 'commands'), constants.O_WRONLY | constants.O_NONBLOCK);
     writeSync(commands, `${name}\n`);
     closeSync(commands);

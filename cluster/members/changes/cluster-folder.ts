@@ -18,6 +18,7 @@ import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } fr
 import { hasLostProject, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
+import { refuseRoot } from '../../state/folders/cluster-owner.ts';
 
 /**
  * True if the cluster's data belongs directly in `.kuorum`, which normally holds only symlinks to the data. This
@@ -78,6 +79,7 @@ export async function withClusterFolder<T>(
   waitMs?: number,
 ): Promise<T> {
   const { folder, isDefault } = place;
+  refuseRoot(resolveDataDir(folder));
   const original = originalOf(folder);
   if (original !== undefined) await copyCluster(folder, original, say);
   const former = linkTarget(folder);

@@ -8,6 +8,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
+import { refuseRoot } from '../../state/folders/cluster-owner.ts';
 
 /** How long to wait for the lock. Long enough for another command to stop a component, and usually to start one. */
 const timeoutMs = 20_000;
@@ -73,6 +74,7 @@ export async function changeCluster<T>(
   say: ReportProgress,
 ): Promise<T> {
   loadState(dataDir); // throws if there is no cluster. Check first, because locking would create the folder
+  refuseRoot(dataDir);
   return withClusterLock(dataDir, async () => {
     await finishWork(loadState(dataDir), say);
     return change(loadState(dataDir));

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
 export interface Machine {
   readonly name: string;
@@ -60,11 +61,11 @@ export class DamagedStateError extends UserError {}
 /** Returns undefined if the file does not exist. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
 export function readStateFile<T>(path: string, otherwise = 'delete the cluster with `kuorum reset`'): T | undefined {
-  if (!existsSync(path)) return undefined;
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as T;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined; // another process has just deleted it
+    if (isDenied(error)) throw new DamagedStateError(noAccessText(path));
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT' || !existsSync(path)) return undefined;
     throw new DamagedStateError(`${path} is damaged (${messageOf(error)}). Restore the file, or ${otherwise}`);
   }
 }

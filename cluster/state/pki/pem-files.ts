@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { KeyPair } from './certificate.ts';
+import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
 function textOf(path: string): string {
   try {
@@ -12,7 +13,7 @@ function textOf(path: string): string {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return '';
-    throw error;
+    throw isDenied(error) ? new UserError(noAccessText(path)) : error;
   }
 }
 

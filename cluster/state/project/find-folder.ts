@@ -8,6 +8,7 @@ import { homePath } from '../config/home-path.ts';
 import { resolveDataDir, hasCluster } from '../folders/linked-folder.ts';
 import { originalOf } from './origin.ts';
 import { clustersOfProject } from './state-home.ts';
+import { NoAccessError, refuseInaccessible } from '../folders/cluster-owner.ts';
 
 /** The flags that name a cluster. */
 export interface ClusterPlace {
@@ -80,7 +81,7 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
       if (found.file !== undefined || hasCluster(found.folder)) return found;
     } catch (error) {
       // ignore an invalid file unless the folder has a cluster, because other tools also use files named cluster.yaml
-      if (hasCluster(join(project, '.kuorum'))) throw error;
+      if (error instanceof NoAccessError || hasCluster(join(project, '.kuorum'))) throw error;
     }
   }
   return undefined;
@@ -114,13 +115,18 @@ export type Search = 'here' | 'project' | 'anywhere';
  * Without flags, it tries the current folder's cluster, then KUBECONFIG, then the parent folders.
  */
 export function findFolder(place: ClusterPlace, search: Search, read = folderOfFile): FoundFolder {
-  const found = searchFolder(place, search, read);
+  const found = searchFolder(place, search, (file, project) => accessible(read(file, project)));
   warnOfUnlinked(found);
   return found;
 }
 
+function accessible(found: FoundFolder): FoundFolder {
+  refuseInaccessible(found.folder);
+  return found;
+}
+
 function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typeof folderOfFile): FoundFolder {
-  if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
+  if (dataDir !== undefined) return accessible({ folder: homePath(dataDir), isDefault: false });
   if (file !== undefined) return read(file, dirname(homePath(file)));
   const here = read(fileIn(resolve('.')), resolve('.'));
   if (search === 'here' || hasCluster(here.folder)) return here;
@@ -134,6 +140,7 @@ export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): str
   try {
     ({ folder } = findFolder(place, search, folderDespiteMistakes));
   } catch (error) {
+    if (error instanceof NoAccessError) throw error;
     if (!(error instanceof UserError) || place.file !== undefined || !hasCluster('.kuorum')) throw error;
     const advice = 'To use the cluster without reading this file, add --data-dir .kuorum';
     throw new UserError(`${error.message}\n${advice}`, error.exitCode, { cause: error });

@@ -5,6 +5,7 @@ import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-keys.ts';
 import { linkedFolders, resolveDataDir } from '../folders/linked-folder.ts';
+import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
 /**
  * <data-dir>/origin.json: the project and configuration file of a cluster. Clusters created through the library or by
@@ -26,6 +27,7 @@ export function originOf(dataDir: string): Origin {
   try {
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Origin) : {};
   } catch (error) {
+    if (isDenied(error)) throw new UserError(noAccessText(path));
     throw new UserError(`${path} is damaged (${messageOf(error)}). Delete it; the next \`kuorum up\` writes it again`);
   }
 }

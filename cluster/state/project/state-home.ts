@@ -12,6 +12,7 @@ import type { Layout } from '../layout/layout.ts';
 import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
 import { originOf } from './origin.ts';
+import { isRootOnUsersCluster } from '../folders/cluster-owner.ts';
 
 /**
  * Returns the folder for the user's clusters. It holds each project's data folder, and a symlink to each cluster whose
@@ -91,7 +92,7 @@ export function rememberCluster(dataDir: string): void {
 /** Returns the user's clusters that have several machines. Skips unreadable ones with a warning. */
 export const linkedClusters = (warn: (text: string) => void): Layout[] =>
   knownClusters()
-    .filter((dataDir) => existsSync(tableFileOf(dataDir)))
+    .filter((dataDir) => existsSync(tableFileOf(dataDir)) && !isRootOnUsersCluster(dataDir))
     .flatMap((dataDir) => {
       try {
         return findState(dataDir) ?? [];
