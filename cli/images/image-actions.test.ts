@@ -1,4 +1,4 @@
-import { chmod, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -144,4 +144,19 @@ void t.test('load and remove skip a damaged multi-machine cluster, with a warnin
   t.match(await printedBy(load([join(root, 'app.tar')])), /^Loaded app:1/);
   t.match(warnings.args().join(), /skipping the cluster in .*cluster\.json is damaged/);
   t.equal(await printedBy(remove(['app:1'])), 'Removed app:1\n');
+});
+
+const needsRoot = { skip: process.getuid?.() !== 0 && 'needs root' };
+
+void t.test("with sudo, load names root's store, and refuses a user's store", needsRoot, async (t) => {
+  const root = setup(t);
+  process.env['SUDO_UID'] = '54321';
+  t.teardown(() => void delete process.env['SUDO_UID']);
+  const archive = join(root, 'app.tar');
+  await writeFile(archive, archiveOf('app:dev', 'a'));
+  const warnings = t.capture(process.stderr, 'write', () => true);
+  await printedBy(load([archive]));
+  t.match(String(warnings()[0]?.args[0]), `root's store in ${join(root, 'store')}.`);
+  await chown(join(root, 'store', 'blobs'), 54_321, 54_321);
+  await t.rejects(load([archive]), /belongs to user 54321, .* without sudo$/);
 });

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { findingText } from '../../base/system/finding.ts';
@@ -12,7 +13,7 @@ import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
-import { linkedClusters } from '../../cluster/files.ts';
+import { linkedClusters, ownerBesideRoot } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
@@ -21,6 +22,24 @@ const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);
 
+const isSudo = (): boolean => process.geteuid?.() === 0 && Number(process.env['SUDO_UID']) > 0;
+
+/** `sudo -E` keeps KUORUM_IMAGES, which may name the user's own store. */
+function refuseUsersStore(): void {
+  const owner = isSudo() ? ownerBesideRoot(join(imagesFolder(), 'blobs')) : undefined;
+  if (owner === undefined) return;
+  throw new UserError(
+    `the image store ${imagesFolder()} belongs to ${owner}, and files of root would break it. Run this command as ${owner}, without sudo`,
+  );
+}
+
+function warnAboutSudo(): void {
+  if (!isSudo()) return;
+  warn(
+    `with sudo, images go to root's store in ${imagesFolder()}. For a cluster that runs without sudo, run this command without sudo`,
+  );
+}
+
 /** Opens the image store, and shows its errors to the user without a stack trace. */
 async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
   if (process.platform !== 'linux') {
@@ -28,6 +47,7 @@ async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T>
       'images are for real containers, which need Linux. Pods on this machine are simulated and need no images',
     );
   }
+  refuseUsersStore();
   try {
     const store = await ImageStore.open(imagesFolder()).catch((error: unknown) => {
       const fault = imagesFolderFault();
@@ -61,6 +81,7 @@ export async function load(sources: readonly string[]): Promise<void> {
   const clusters = linkedClusters(warn);
   await withStore(async (store) => {
     warnAboutOwnership(store);
+    warnAboutSudo();
     for (const text of sources) {
       const source = await openSource(text);
       if (clusters.length === 0) await loadInto(store, source);
@@ -99,6 +120,7 @@ function showProgress(name: string): () => void {
 export async function pull(names: readonly string[]): Promise<void> {
   await withStore(async (store) => {
     warnAboutOwnership(store);
+    warnAboutSudo();
     for (const name of names) {
       const stop = showProgress(name);
       const image = await store.pull(name, undefined, { isForced: true }).finally(stop);
