@@ -105,7 +105,6 @@ void t.test('`status`, `doctor` and `why` name the cure for the alarm CORRUPT, a
     t.match((await cluster.tryRun(command)).stdout, /all writes fail[^]*`kuorum replace replica-3`/, command);
   await cluster.run('stop', 'replica-1');
   await cluster.run('start', 'replica-1');
-  t.match((await cluster.tryRun('up', '--detach')).stdout, /Warning: the replicas have different data/);
   await cluster.run('replace', 'replica-3');
   t.match(await cluster.kubectl(['create', 'configmap', 'after-alarm']), /created/);
 });

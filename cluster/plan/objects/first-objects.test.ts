@@ -1,6 +1,6 @@
 import t from 'tap';
 import { ApiError } from '../../../client/types.ts';
-import { untilAnswered } from './first-objects.ts';
+import { unlessRefused, untilAnswered } from './first-objects.ts';
 
 void t.test('a step is repeated while the API server does not answer', async (t) => {
   const outcomes = [new ApiError(0, '', 'does not answer any more'), new ApiError(503, '', 'no leader'), undefined];
@@ -17,4 +17,13 @@ void t.test('a step is repeated while the API server does not answer', async (t)
     refused,
     'a refusal is not retried',
   );
+});
+
+void t.test('a write that an alarm of the store refuses gives a warning at once', async (t) => {
+  const said: string[] = [];
+  for (const cause of ['corrupt cluster', 'mvcc: database space exceeded']) {
+    const step = () => Promise.reject(new ApiError(500, '', `etcdserver: ${cause}`));
+    await unlessRefused(step, (line) => void said.push(line));
+  }
+  t.match(said, [/^Warning: the replicas have different data/, /^Warning: the store has reached its quota/]);
 });
