@@ -17,19 +17,18 @@ export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): 
   const revision = ownMeta === undefined ? 0 : parseJson<StoreMeta>(ownMeta).revision;
   const key = recordKey({ modRevision: revision, sub: 0 });
   const ours = await backend.get(key);
-  if (ours === undefined) return yield* image;
   // another version may have encoded the same record differently
   const encoded = (value: Uint8Array): Uint8Array => recordValue(parseRecord(key, value));
   let isSame: boolean | undefined;
   let isCompacted = false;
   for await (const batch of image) {
     const theirs = entryAt(batch, key);
-    if (theirs) isSame = Buffer.compare(encoded(ours), encoded(theirs.value)) === 0;
+    if (ours && theirs) isSame = Buffer.compare(encoded(ours), encoded(theirs.value)) === 0;
     const meta = entryAt(batch, metaKey);
     if (meta) isCompacted = parseJson<StoreMeta>(meta.value).compactRevision >= revision;
     yield batch;
   }
-  if (isSame ?? isCompacted) return;
+  if (ours === undefined || (isSame ?? isCompacted)) return;
   throw new DataInconsistencyError(
     `the leader's snapshot lacks this member's write at revision ${revision}, so their data differs. ` +
       'Keep a copy of its data directory, remove this member, and add a new one in its place',

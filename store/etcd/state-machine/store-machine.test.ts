@@ -285,7 +285,8 @@ void t.test('the applied index always agrees with the data (etcd 13766)', async 
 void t.test('a snapshot replaces a store only if it continues its history, or has compacted it', async (t) => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = seededRandom(seed);
-    const [sender, receiver] = [await open(), await open()];
+    const sender = await open();
+    const receiver = await open();
     const shared = 1 + random.below(6);
     const own = random.below(2) * (1 + random.below(4));
     const later = random.below(8);
