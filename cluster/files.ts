@@ -3,7 +3,13 @@ export { parseClusterConfig } from './state/config/cluster-config.ts';
 export type { ClusterConfig } from './state/config/config-schema.ts';
 export { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
 export { homePath } from './state/config/home-path.ts';
-export { NoAccessError, isRootOnUsersCluster, ownerBesideRoot, refuseRoot } from './state/folders/cluster-owner.ts';
+export {
+  NoAccessError,
+  isRootOnUsersCluster,
+  isSudo,
+  ownerBesideRoot,
+  refuseRoot,
+} from './state/folders/cluster-owner.ts';
 export { etcdFolderOf } from './state/folders/folder-content.ts';
 export { resolveDataDir, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
 export {

@@ -45,7 +45,9 @@ function errorOfUser(work: () => unknown): string {
   }
 }
 
-void t.test("root may stop and delete a user's cluster, but not change it", needsRoot, async (t) => {
+void t.test("sudo may stop and delete a user's cluster, but not change it", needsRoot, async (t) => {
+  process.env['SUDO_UID'] = String(user);
+  t.teardown(() => void delete process.env['SUDO_UID']);
   const layout = newCluster('users');
   const { dataDir } = layout;
   fs.mkdirSync(join(dataDir, 'replica-1', 'raft'), { recursive: true }); // cluster.json does not list this start yet
@@ -74,9 +76,13 @@ void t.test("root may stop and delete a user's cluster, but not change it", need
   t.notOk(fs.existsSync(dataDir));
 });
 
-void t.test("root may use its own cluster in a user's folder", needsRoot, (t) => {
+void t.test("root may use its own cluster in a user's folder, or from a cache of another owner", needsRoot, (t) => {
   const { dataDir } = newCluster('mounted');
   fs.chownSync(dataDir, user, user);
+  process.env['SUDO_UID'] = String(user);
+  t.doesNotThrow(() => refuseRoot(dataDir));
+  delete process.env['SUDO_UID'];
+  giveToUser(dataDir);
   t.doesNotThrow(() => refuseRoot(dataDir));
   t.end();
 });

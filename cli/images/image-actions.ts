@@ -13,7 +13,7 @@ import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
-import { linkedClusters, ownerBesideRoot } from '../../cluster/files.ts';
+import { isSudo, linkedClusters, ownerBesideRoot } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
@@ -22,11 +22,9 @@ const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);
 
-const isSudo = (): boolean => process.geteuid?.() === 0 && Number(process.env['SUDO_UID']) > 0;
-
 /** `sudo -E` keeps KUORUM_IMAGES, which may name the user's own store. */
 function refuseUsersStore(): void {
-  const owner = isSudo() ? ownerBesideRoot(join(imagesFolder(), 'blobs')) : undefined;
+  const owner = ownerBesideRoot(join(imagesFolder(), 'blobs'));
   if (owner === undefined) return;
   throw new UserError(
     `the image store ${imagesFolder()} belongs to ${owner}, and files of root would break it. Run this command as ${owner}, without sudo`,

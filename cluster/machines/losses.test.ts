@@ -18,7 +18,7 @@ void t.test('the status says which machine losses the cluster survives, using on
     ['A B C', serve('abc'), /^The cluster survives the loss of any one machine$/],
     ['A B C D E', serve('abcde'), /^The cluster survives the loss of any 2 machines$/],
     ['A B C', `${serve('ab')} c:stopped`, /loss of a or b\. Bring back the replicas of c with `kuorum up` there$/],
-    ['A B C', serve('ab'), /`kuorum up` there\. If a machine was reset .* `kuorum machine remove c` instead$/],
+    ['A B C', serve('ab'), /`kuorum up` there\. If a machine is gone .* `kuorum machine remove c` instead$/],
     ['A B C', `${serve('ab')} c:learns`, /^The cluster does not survive the loss of a or b/],
     ['A B C', 'c:stopped', /^This machine cannot tell if the cluster serves, because no answer comes from a, b\./],
     ['A B C', 'a:waits b:stopped', /^The machines that answer have no majority, because no answer comes from c/],

@@ -44,15 +44,18 @@ function ownerOfNewFiles(folder: string): number | undefined {
   }
 }
 
-/** If root runs this process, and its files would lock out the owner of `path`, returns that owner's name. */
+/** Without sudo, root is the user: a CI cache may have given root's own cluster another owner. */
+export const isSudo = (): boolean => process.geteuid?.() === 0 && Number(process.env['SUDO_UID']) > 0;
+
+/** If sudo runs this process, and its files would lock out the owner of `path`, returns that owner's name. */
 export function ownerBesideRoot(path: string): string | undefined {
-  const uid = process.geteuid?.() === 0 ? ownerOf(path) : undefined;
+  const uid = isSudo() ? ownerOf(path) : undefined;
   return uid === undefined || uid === 0 || uid === ownerOfNewFiles(dirname(path)) ? undefined : userName(uid);
 }
 
 const otherOwnerOf = (dataDir: string): string | undefined => ownerBesideRoot(join(dataDir, 'cluster.json'));
 
-/** True if root runs this process, and the cluster belongs to another user. */
+/** True if sudo runs this process, and the cluster belongs to another user. */
 export const isRootOnUsersCluster = (dataDir: string): boolean => otherOwnerOf(dataDir) !== undefined;
 
 /** Throws if root is about to write into another user's cluster, or to start its processes. */
