@@ -1,9 +1,12 @@
 /** True if a problem that a replica reports is the store's alarm for an exceeded quota. */
 const isFullStore = (problem: string): boolean => problem.includes('alarm:NOSPACE');
 
-const fullStoreText = 'the store has reached its quota, so all writes fail';
-const fullStoreAdvice =
-  'Delete large ConfigMaps, Secrets or custom resources; writes resume within a minute. See docs/guides/store-maintenance.md';
+const fullStore: StoreAlarm = {
+  name: 'NOSPACE',
+  text: 'the store has reached its quota, so all writes fail',
+  advice:
+    'Delete large ConfigMaps, Secrets or custom resources; writes resume within a minute. See docs/guides/store-maintenance.md',
+};
 
 /** True for the alarm that the members' data differs. Replicas add the name that it refers to, as in `(replica-3)`. */
 const isCorruptStore = (problem: string): boolean => problem.includes('alarm:CORRUPT');
@@ -28,7 +31,7 @@ export interface StoreAlarm {
 /** Returns each alarm among the problems that replicas report once, with NOSPACE first. */
 export function alarmsIn(problems: readonly string[]): StoreAlarm[] {
   const alarms: StoreAlarm[] = [];
-  if (problems.some(isFullStore)) alarms.push({ name: 'NOSPACE', text: fullStoreText, advice: fullStoreAdvice });
+  if (problems.some(isFullStore)) alarms.push(fullStore);
   for (const problem of new Set(problems.filter(isCorruptStore)))
     alarms.push({ name: 'CORRUPT', text: corruptStoreText, advice: corruptStoreAdvice(problem) });
   return alarms;
@@ -36,8 +39,7 @@ export function alarmsIn(problems: readonly string[]): StoreAlarm[] {
 
 /** Returns the alarm that made the store refuse a write with this error message, if any. */
 export function alarmBehind(message: string): StoreAlarm | undefined {
-  if (message.includes('database space exceeded'))
-    return { name: 'NOSPACE', text: fullStoreText, advice: fullStoreAdvice };
+  if (message.includes('database space exceeded')) return fullStore;
   if (!message.includes('corrupt cluster')) return undefined;
   return { name: 'CORRUPT', text: corruptStoreText, advice: '`kuorum status` names the replica to replace' };
 }

@@ -7,8 +7,8 @@ export {
   NoAccessError,
   isRootOnUsersCluster,
   isSudo,
-  ownerBesideRoot,
   refuseRoot,
+  refuseRootAt,
 } from './state/folders/cluster-owner.ts';
 export { etcdFolderOf } from './state/folders/folder-content.ts';
 export { resolveDataDir, hasCluster, linkTarget } from './state/folders/linked-folder.ts';

@@ -1,6 +1,7 @@
-import { closeSync, existsSync, fsyncSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { nearestExisting } from '../../base/files/nearest-existing.ts';
 import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
@@ -10,10 +11,6 @@ import type { Finding } from '../../base/system/finding.ts';
 const mebibyte = 1024 * 1024;
 const freeMin = 16 * mebibyte;
 const freeRecommended = 1024 * mebibyte;
-
-function nearestFolder(path: string): string {
-  return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
-}
 
 /** Listens on a Unix socket and returns any error. This often fails in a host folder shared with a VM or container. */
 async function socketError(path: string): Promise<string | undefined> {
@@ -54,7 +51,7 @@ function spaceOf(folder: string): Finding {
  * Leaves nothing behind.
  */
 export async function checkFolder(dataDir: string): Promise<Finding[]> {
-  const place = nearestFolder(dataDir);
+  const place = nearestExisting(dataDir);
   let temporary: string | undefined;
   try {
     temporary = mkdtempSync(join(place, '.kuorum-doctor-'));

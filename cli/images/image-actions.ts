@@ -13,7 +13,7 @@ import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
-import { isSudo, linkedClusters, ownerBesideRoot } from '../../cluster/files.ts';
+import { isSudo, linkedClusters, refuseRootAt } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
@@ -21,15 +21,6 @@ import { ProgressLine } from '../progress-line.ts';
 const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\n`);
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);
-
-/** `sudo -E` keeps KUORUM_IMAGES, which may name the user's own store. */
-function refuseUsersStore(): void {
-  const owner = ownerBesideRoot(join(imagesFolder(), 'blobs'));
-  if (owner === undefined) return;
-  throw new UserError(
-    `the image store ${imagesFolder()} belongs to ${owner}, and files of root would break it. Run this command as ${owner}, without sudo`,
-  );
-}
 
 function warnAboutSudo(): void {
   if (!isSudo()) return;
@@ -45,7 +36,8 @@ async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T>
       'images are for real containers, which need Linux. Pods on this machine are simulated and need no images',
     );
   }
-  refuseUsersStore();
+  // `sudo -E` keeps KUORUM_IMAGES, which may name the user's own store
+  refuseRootAt(join(imagesFolder(), 'blobs'), `the image store ${imagesFolder()}`);
   try {
     const store = await ImageStore.open(imagesFolder()).catch((error: unknown) => {
       const fault = imagesFolderFault();

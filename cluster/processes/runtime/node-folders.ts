@@ -1,5 +1,5 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { readFileSync, realpathSync } from 'node:fs';
+import { nearestExisting } from '../../../base/files/nearest-existing.ts';
 import { fault } from '../../../base/system/finding.ts';
 import type { Finding } from '../../../base/system/finding.ts';
 import { hasProc } from '../../../base/system/process-table.ts';
@@ -7,12 +7,9 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { imagesFolderFault } from '../../../node/images/images-folder.ts';
 import { isAtOrBelow, mountsIn } from '../../../node/namespaces/machine-mounts.ts';
 
-const nearestRealPath = (path: string): string =>
-  existsSync(path) ? realpathSync(path) : nearestRealPath(dirname(path));
-
 /** Nodes run programs from the data folder. `mountinfo` is the text of /proc/self/mountinfo. */
 export function noexecFault(dataDir: string, mountinfo: string): Finding | undefined {
-  const folder = nearestRealPath(dataDir);
+  const folder = realpathSync(nearestExisting(dataDir));
   const mount = mountsIn(mountinfo)
     .filter(({ path }) => isAtOrBelow(folder, path))
     .toSorted((a, b) => a.path.length - b.path.length)

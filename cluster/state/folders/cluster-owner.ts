@@ -4,6 +4,7 @@
  */
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { nearestExisting } from '../../../base/files/nearest-existing.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { linkTarget } from './linked-folder.ts';
@@ -22,10 +23,6 @@ function ownerOf(path: string): number | undefined {
     return undefined;
   }
 }
-
-/** Returns the path itself, or else the nearest folder above it that this user can see. */
-const visiblePart = (path: string): string =>
-  ownerOf(path) !== undefined || dirname(path) === path ? path : visiblePart(dirname(path));
 
 function userName(uid: number): string {
   const users = existsSync('/etc/passwd') ? readFileSync('/etc/passwd', 'utf8') : '';
@@ -48,28 +45,31 @@ function ownerOfNewFiles(folder: string): number | undefined {
 export const isSudo = (): boolean => process.geteuid?.() === 0 && Number(process.env['SUDO_UID']) > 0;
 
 /** If sudo runs this process, and its files would lock out the owner of `path`, returns that owner's name. */
-export function ownerBesideRoot(path: string): string | undefined {
+function ownerBesideRoot(path: string): string | undefined {
   const uid = isSudo() ? ownerOf(path) : undefined;
   return uid === undefined || uid === 0 || uid === ownerOfNewFiles(dirname(path)) ? undefined : userName(uid);
 }
 
-const otherOwnerOf = (dataDir: string): string | undefined => ownerBesideRoot(join(dataDir, 'cluster.json'));
-
 /** True if sudo runs this process, and the cluster belongs to another user. */
-export const isRootOnUsersCluster = (dataDir: string): boolean => otherOwnerOf(dataDir) !== undefined;
+export const isRootOnUsersCluster = (dataDir: string): boolean =>
+  ownerBesideRoot(join(dataDir, 'cluster.json')) !== undefined;
 
-/** Throws if root is about to write into another user's cluster, or to start its processes. */
-export function refuseRoot(dataDir: string): void {
-  const owner = otherOwnerOf(dataDir);
+/** Throws if sudo runs this process, and `path` shows that `what` belongs to another user. */
+export function refuseRootAt(path: string, what: string): void {
+  const owner = ownerBesideRoot(path);
   if (owner === undefined) return;
   throw new UserError(
-    `the cluster in ${dataDir} belongs to ${owner}, and files of root would break it. Run this command as ${owner}, without sudo`,
+    `${what} belongs to ${owner}, and files of root would break it. Run this command as ${owner}, without sudo`,
   );
 }
 
+/** Throws if sudo is about to write into another user's cluster, or to start its processes. */
+export const refuseRoot = (dataDir: string): void =>
+  refuseRootAt(join(dataDir, 'cluster.json'), `the cluster in ${dataDir}`);
+
 /** Says who owns a cluster's file that this user may not read, and how to get access. */
 export function noAccessText(path: string): string {
-  const closed = visiblePart(path);
+  const closed = nearestExisting(path);
   const { uid } = statSync(closed);
   const problem = `this user has no access to ${closed}, which belongs to ${userName(uid)}`;
   const me = process.geteuid?.();
@@ -98,7 +98,7 @@ export function refuseInaccessible(folder: string): void {
   const me = process.geteuid?.();
   // in the user's own cluster, the code that reads the file reports the error, so that `down` still works
   if (!isReadDenied(stateFile) || ownerOf(join(dataDir, 'pki')) === me) return;
-  const closed = visiblePart(stateFile);
+  const closed = nearestExisting(stateFile);
   const { uid } = statSync(closed);
   const isCluster = closed === stateFile || dataDir !== folder || closed.endsWith('/.kuorum');
   if (uid === me || !isCluster) throw new NoAccessError(noAccessText(stateFile));

@@ -27,11 +27,13 @@ export function readPkiFile(dir: string, file: string): string {
   throw damaged(join(dir, file));
 }
 
-function isPair({ cert, key }: KeyPair): boolean {
+/** Returns the certificate, unless either part is unreadable or the key does not match. */
+function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
   try {
-    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+    const certificate = new X509Certificate(cert);
+    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }
 
@@ -52,9 +54,9 @@ export async function writePair(dir: string, name: string, pair: KeyPair, isDura
 export function readPair(dir: string, name: string): KeyPair {
   const key = readPkiFile(dir, `${name}.key`);
   const next = { cert: textOf(join(dir, `${name}.next`)), key };
-  if (next.cert !== '' && isPair(next)) return next;
+  if (next.cert !== '' && certificateOf(next)) return next;
   const pair = { cert: readPkiFile(dir, `${name}.crt`), key };
-  if (isPair(pair)) return pair;
+  if (certificateOf(pair)) return pair;
   if (readPkiFile(dir, `${name}.key`) !== key) return readPair(dir, name);
   throw damaged(join(dir, unusableFileOf(dir, name)[0] ?? `${name}.key`));
 }
@@ -73,11 +75,8 @@ export const readCertificate = (dir: string, name: string): X509Certificate | un
   parsed(dir, `${name}.crt`, (pem) => new X509Certificate(pem));
 
 /** Returns undefined if certificate and key do not match, for example if a process died after writing only one. */
-export function certificateIn(dir: string, name: string): X509Certificate | undefined {
-  const certificate = readCertificate(dir, name);
-  const key = parsed(dir, `${name}.key`, createPrivateKey);
-  return key !== undefined && certificate?.checkPrivateKey(key) === true ? certificate : undefined;
-}
+export const certificateIn = (dir: string, name: string): X509Certificate | undefined =>
+  certificateOf({ cert: textOf(join(dir, `${name}.crt`)), key: textOf(join(dir, `${name}.key`)) });
 
 /** Returns the file of a pair that is missing or damaged. A key that does not match counts as damaged. */
 export const unusableFileOf = (dir: string, name: string): string[] =>
