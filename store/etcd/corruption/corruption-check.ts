@@ -9,6 +9,9 @@ import type { CorruptionCheckTimes } from '../options/member-options.ts';
 /** a compaction during the comparison makes the hashes incomparable, so we retry */
 const attemptsMax = 3;
 const peerWaitMs = 5000;
+const contactEveryMs = 1000;
+/** a peer that has just connected may not answer yet, so it counts as new for this long */
+const newContactMs = 3000;
 /** the member id that means all members. As in etcd, an alarm has this id if no majority agrees on a hash */
 const everybody = '0'.repeat(16);
 
@@ -22,6 +25,8 @@ export class CorruptionCheck {
   readonly #context: MemberContext;
   #checking = false;
   #checkedCompaction = -1;
+  /** when the last check began; -Infinity until this member has checked as the current leader */
+  #checkedAtMs = -Infinity;
 
   constructor(context: MemberContext) {
     this.#context = context;
@@ -30,7 +35,12 @@ export class CorruptionCheck {
   start({ everyMs, afterCompactionEveryMs }: CorruptionCheckTimes): () => void {
     const { clock, machine } = this.#context;
     const stops: (() => void)[] = [];
-    if (everyMs > 0) stops.push(clock.every(everyMs, () => void this.#maybeCheck()));
+    if (everyMs > 0) {
+      stops.push(
+        clock.every(everyMs, () => void this.#maybeCheck()),
+        clock.every(contactEveryMs, () => this.#maybeCheckNewContacts()),
+      );
+    }
     if (afterCompactionEveryMs > 0) {
       stops.push(
         clock.every(afterCompactionEveryMs, () => {
@@ -43,11 +53,27 @@ export class CorruptionCheck {
     };
   }
 
+  /**
+   * Checks after an election, and when a peer has connected. A peer that was put back from an old copy and wrote alone
+   * has entries with the leader's terms and indexes, so Raft accepts its log.
+   */
+  #maybeCheckNewContacts(): void {
+    const { node, machine, clock } = this.#context;
+    if (node.standing.role !== 'leader') {
+      this.#checkedAtMs = -Infinity;
+      return;
+    }
+    const newMs = clock.monotonicMs() - this.#checkedAtMs + newContactMs;
+    if ([...machine.state.members.keys()].some((id) => (node.connectedMs(id) ?? Infinity) < newMs))
+      void this.#maybeCheck();
+  }
+
   async #maybeCheck(): Promise<void> {
-    const { node, machine, log } = this.#context;
+    const { node, machine, log, clock } = this.#context;
     const alone = machine.state.members.size < 2;
     if (this.#checking || alone || node.status().role !== 'leader' || machine.state.mvcc.revision === 1) return;
     this.#checking = true;
+    this.#checkedAtMs = clock.monotonicMs();
     try {
       await this.check();
     } catch (error) {

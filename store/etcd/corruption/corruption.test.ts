@@ -127,6 +127,16 @@ void t.test('a member does not start beside a majority with a shorter, different
   await t.rejects(cluster.startMember(2), { message: new RegExp(`member ${id} \\(m2\\) found data inconsistency`) });
 });
 
+void t.test('the leader compares the data of a member that connects, long before the next period', async (t) => {
+  const { cluster, client } = await startCluster(t, { ...quiet, everyMs: 3_600_000 });
+  const { id } = cluster.members[2]!;
+  await cluster.stopMember(2);
+  await damage(cluster, 2, 0x58);
+  await cluster.startMember(2);
+  await eventually('the alarm is raised', async () => (await alarmsOf(client)).length > 0, 60_000);
+  t.strictSame(await alarmsOf(client), [`${id}/2`]);
+});
+
 void t.test('if no majority agrees on a hash, the alarm names no member', async (t) => {
   const { cluster, client } = await startCluster(t, { ...eager, everyMs: 300 });
   await cluster.stopMember(1);
