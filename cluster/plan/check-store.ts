@@ -1,6 +1,4 @@
-import { join } from 'node:path';
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
-import { silentLog } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -9,11 +7,11 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
-import { namesIn } from '../state/folders/folder-content.ts';
-import { type Layout, type ReplicaPlace, layoutOf } from '../state/layout/layout.ts';
-import { everStarted, hasLog } from '../members/lost-replicas.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { runningComponents } from '../processes/processes.ts';
+import { foundersOfLeftData } from './left-data.ts';
 
 const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
@@ -75,33 +73,6 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
 }
 
 /**
- * Throws if a folder without cluster.json has the data of other replicas than the wanted ones. New, empty replicas
- * could outvote those.
- */
-async function checkLeftReplicas(config: ClusterConfig): Promise<void> {
-  const { dataDir } = config;
-  const names = namesIn(dataDir).filter((name) => /^replica-\d+$/.test(name));
-  const left = names.filter((name) => hasLog({ dir: join(dataDir, name) })).sort();
-  if (left.length === 0) return;
-  const { replicas } = layoutOf(config);
-  const port = (await portOfData(config, replicas[0])) ?? config.port;
-  if (left.join() === replicas.map(({ name }) => name).join() && port === config.port) return;
-  throw new UserError(
-    `${join(dataDir, 'cluster.json')} is missing, and the data of ${left.join(', ')} does not fit these settings. ` +
-      `Restore the file, or repeat the earlier settings, with --replicas ${left.length} --port ${port}. For an empty cluster, move the folder away`,
-  );
-}
-
-/** Returns the cluster's port according to a replica's data; undefined if the data cannot be read. */
-async function portOfData({ port }: ClusterConfig, replica: ReplicaPlace | undefined): Promise<number | undefined> {
-  if (replica === undefined) return undefined;
-  const { readSurvivor } = await import('../../store/etcd/member/member.ts');
-  const found = await readSurvivor(replica.dir, silentLog).catch(() => undefined);
-  const url = found?.members.get(found.memberId)?.peerUrls[0];
-  return url === undefined ? undefined : port + Number(new URL(url).port) - replica.peerPort;
-}
-
-/**
  * Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data.
  */
 export async function checkStore(
@@ -112,8 +83,8 @@ export async function checkStore(
   checkKeys(config);
   const wasOwn = existing !== undefined && hasOwnStore(existing.config);
   if (hasOwnStore(config)) {
-    if (existing === undefined) return checkLeftReplicas(config);
-    if (wasOwn) return;
+    await foundersOfLeftData(config);
+    if (existing === undefined || wasOwn) return;
     throw new UserError(
       `the data of this cluster is in the etcd at ${existing.config.store.endpoints.join(', ')}, so store.endpoints cannot be empty. See ${guide}`,
     );

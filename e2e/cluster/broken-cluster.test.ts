@@ -174,7 +174,10 @@ void t.test('reset deletes the cluster and keeps other files in its folder', asy
   const notes = join(cluster.dataDir, 'notes.txt');
   writeFileSync(notes, 'mine');
   writeFileSync(join(cluster.dataDir, 'cluster.json'), 'damaged');
-  t.match(await cluster.tryRun('status'), { code: 1, stderr: /cluster.json is damaged .*`kuorum reset`/ });
+  t.match(await cluster.tryRun('status'), {
+    code: 1,
+    stderr: /cluster.json is damaged .*delete it and run `kuorum up`/,
+  });
   t.match(await cluster.run('reset'), /Deleted .* and all its data in .*notes\.txt/);
   t.ok(existsSync(notes));
   t.notOk(existsSync(join(cluster.dataDir, 'replica-1')) || existsSync(join(cluster.dataDir, 'cluster.json')));

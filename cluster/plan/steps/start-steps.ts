@@ -24,6 +24,7 @@ import { type Origin, noteOrigin } from '../../state/project/origin.ts';
 import { readinessChecks } from '../start/readiness.ts';
 import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
+import { foundersOfLeftData } from '../left-data.ts';
 import { type StepKind, list } from './step-kind.ts';
 
 /**
@@ -60,14 +61,16 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     if (changed === undefined) return 'save the settings of a new cluster';
     return changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(changed)}`;
   },
-  perform({ changed = [], origin }, { layout }) {
+  async perform({ changed = [], origin }, { layout }) {
     const before = findState(layout.dataDir) ?? layout;
     if (changed.length > 0) noteOldSettings(before, valuesOf(before.config, changed));
-    saveState(layout.config, everStarted(before));
+    const founders = await foundersOfLeftData(layout.config);
+    const started = founders === undefined ? everStarted(before) : layout.replicas.map(({ name }) => name);
+    saveState(layout.config, started, founders);
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
     removeLeftoverCgroups();
-    return endUnusedNamespaces(layout); // the next node to start recreates the namespaces with the new settings
+    await endUnusedNamespaces(layout); // the next node to start recreates the namespaces with the new settings
   },
 };
 

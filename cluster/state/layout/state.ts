@@ -138,7 +138,7 @@ export function noteRestored({ dataDir, config, replicas }: Layout): void {
 
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
-  const state = readStateFile<StateFile>(path);
+  const state = readStateFile<StateFile>(path, 'delete it and run `kuorum up`, which keeps the data');
   if (state === undefined) return undefined;
   if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
     throw new UserError(

@@ -25,6 +25,14 @@ export function storeFlagsOf(
   };
 }
 
+/** Returns the number of founders with which the data belongs to this cluster; undefined if there is none. */
+export function foundersOfData(layout: Layout, data: KnownMembers & { identity: Identity }): number | undefined {
+  const places = everyPlace(layout);
+  const fits = (founders: number): boolean =>
+    isOfCluster(data.identity, knownIdsOf(data), bootstrapOf(storeFlagsOf(layout, places[0]!, founders)));
+  return places.map((_, i) => i + 1).findLast(fits);
+}
+
 /** Returns why the replica's store member would refuse to start with this data; undefined if it would start. */
 export function foreignData(
   layout: Layout,

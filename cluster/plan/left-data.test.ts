@@ -1,0 +1,61 @@
+import { cpSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
+import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { layoutOf } from '../state/layout/layout.ts';
+import { foundersOfData, storeFlagsOf } from '../state/layout/store-flags.ts';
+import { foundersOfLeftData } from './left-data.ts';
+
+const defaults = parseClusterConfig('', 'c');
+
+void t.test('without cluster.json, only the number of replicas whose data is there is accepted', async (t) => {
+  const folder = t.testdir();
+  for (const left of [0, 1, 3, 5]) {
+    const dataDir = join(folder, `left-${left}`);
+    for (let i = 1; i <= left; i++) mkdirSync(join(dataDir, `replica-${i}`, 'raft'), { recursive: true });
+    for (const replicas of [1, 3, 5]) {
+      const checked = foundersOfLeftData({ ...defaults, dataDir, replicas });
+      if (left === 0 || left === replicas) await t.resolves(checked);
+      else await t.rejects(checked, new RegExp(`cluster.json is missing.*--replicas ${left} `));
+    }
+  }
+});
+
+void t.test(
+  'without cluster.json, the refusal names the members and the port of the data, then the name',
+  async (t) => {
+    const cluster = await TestCluster.start(3);
+    t.teardown(() => cluster.stop());
+    await cluster.stopMember(0);
+    const config = { ...defaults, dataDir: t.testdir(), replicas: 1 };
+    const { dir, peerPort } = layoutOf(config).replicas[0]!;
+    cpSync(cluster.optionsOf(0).dataDir, dir, { recursive: true });
+    const port = config.port - peerPort + Number(new URL(cluster.optionsOf(0).listenPeerUrls[0]!).port);
+    await t.rejects(foundersOfLeftData(config), new RegExp(`--replicas 3 --port ${port}\\.`));
+    await t.rejects(foundersOfLeftData({ ...config, port }), /--replicas 3/);
+    await t.rejects(foundersOfLeftData({ ...config, port, replicas: 3 }), /add the earlier --name/);
+  },
+);
+
+void t.test("a member's data gives the number of founders, whatever size the cluster has now", async (t) => {
+  const sizes = [1, 2, 3, 4, 5, 6, 7];
+  const layouts = sizes.map((replicas) => layoutOf({ ...defaults, replicas }));
+  for (const founded of layouts) {
+    const founders = founded.replicas.length;
+    const { memberId, clusterId, members } = bootstrapOf(storeFlagsOf(founded, founded.replicas[0]!, founders));
+    const joined = [...members].map(([id, record]) => ({ id, ...record }));
+    const identities = {
+      founder: { memberId, clusterId },
+      joined: { memberId: 'a', clusterId, joined },
+      restored: { memberId, clusterId: 'b', restoredFor: clusterId },
+    };
+    for (const [kind, identity] of Object.entries(identities)) {
+      const data = { identity, members, removed: new Set<string>() };
+      const found = new Set(layouts.map((layout) => foundersOfData(layout, data)));
+      t.strictSame([...found], [founders], `${kind}, ${founders} founders`);
+      t.equal(foundersOfData(layoutOf({ ...defaults, name: 'other' }), data), undefined);
+    }
+  }
+});

@@ -1,0 +1,53 @@
+import { existsSync } from 'node:fs';
+import { silentLog } from '../../base/log.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Survivor } from '../../store/etcd/member/member.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
+import { tableFileOf } from '../state/config/machine-table.ts';
+import { type ReplicaPlace, everyPlace, layoutOf } from '../state/layout/layout.ts';
+import { hasLog } from '../members/lost-replicas.ts';
+
+const namesOf = (replicas: readonly ReplicaPlace[]): string => replicas.map(({ name }) => name).join(', ');
+
+async function readAny(replicas: readonly ReplicaPlace[]): Promise<[ReplicaPlace, Survivor] | undefined> {
+  const { readSurvivor } = await import('../../store/etcd/member/member.ts');
+  for (const replica of replicas) {
+    const data = await readSurvivor(replica.dir, silentLog).catch(() => undefined);
+    if (data?.members.has(data.memberId) === true) return [replica, data];
+  }
+  return undefined;
+}
+
+/**
+ * For a folder that has replicas' data but no cluster.json, returns the number of replicas that the store began with.
+ * Undefined for other folders.
+ *
+ * Throws if the data does not fit `config`. New, empty replicas could outvote those with data.
+ */
+export async function foundersOfLeftData(config: ClusterConfig): Promise<number | undefined> {
+  const layout = layoutOf(config);
+  if (!hasOwnStore(config) || existsSync(layout.stateFile)) return undefined;
+  const left = everyPlace(layout).filter(hasLog);
+  if (left.length === 0) return undefined;
+  const misfit = (advice: string): UserError =>
+    new UserError(
+      `${layout.stateFile} is missing, and the data of ${namesOf(left)} does not fit these settings. ` +
+        `Restore the file, or ${advice}`,
+    );
+  const [replica, data] = (await readAny(left)) ?? [];
+  const url = data?.members.get(data.memberId)?.peerUrls[0];
+  const port = config.port + (url === undefined ? 0 : Number(new URL(url).port) - replica!.peerPort);
+  const count = data?.members.size ?? everyPlace(layout).findLastIndex(hasLog) + 1;
+  if (left.length < count && existsSync(tableFileOf(config.dataDir)))
+    throw misfit('run `kuorum machine remove` on another machine, move the folder away, and join again');
+  if (port !== config.port || count !== config.replicas)
+    throw misfit(
+      `repeat the earlier settings, with --replicas ${count} --port ${port}. For an empty cluster, move the folder away`,
+    );
+  if (data === undefined) return count;
+  const { foundersOfData } = await import('../state/layout/store-flags.ts');
+  const founders = foundersOfData(layout, data);
+  if (founders === undefined) throw misfit(`add the earlier --name, which ${layout.kubeconfig} shows`);
+  return founders;
+}
