@@ -31,8 +31,8 @@ function entryOf(dataDir: string): Entry {
     return {
       name: config.name,
       state: runningComponents(layout).length > 0 ? 'running' : 'stopped',
-      replicas: config.replicas,
-      nodes: config.nodes.count,
+      replicas: config.machines === undefined ? config.replicas : layout.replicas.length,
+      nodes: config.machines === undefined ? config.nodes.count : layout.nodes.length,
       server,
       kubeconfig,
       dataDir,

@@ -126,7 +126,7 @@ export async function list(output: string | undefined): Promise<void> {
     const all = await store.list();
     for (const image of await store.damaged()) {
       warn(
-        `the image ${nameOf(image)} is damaged: ${image.path} is missing or incomplete. Load or pull the image again`,
+        `the image ${nameOf(image)} is damaged: ${image.path} is missing, incomplete or changed. Load or pull the image again`,
       );
     }
     return all;

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t, { type Test } from 'tap';
 import { ImageStore } from './image-store.ts';
@@ -34,9 +34,10 @@ const damages: Record<string, (path: string) => Promise<unknown>> = {
   missing: (path) => rm(path, { recursive: true }),
   empty: (path) => (path.endsWith('/files') ? rm(path, { recursive: true }).then(() => mkdir(path)) : truncate(path)),
   cut: async (path) => truncate(path, (await stat(path)).size - 1),
+  private: (path) => chmod(path, 0o700),
 };
 
-void t.test('a missing, empty or cut file affects only its image, and a load repairs it', async (t) => {
+void t.test('a missing, empty, cut or private part affects only its image, and a load repairs it', async (t) => {
   const root = await memoryFolder(t);
   const { store, image, parts } = await filledStore(root);
   const before = await store.list();
@@ -48,6 +49,7 @@ void t.test('a missing, empty or cut file affects only its image, and a load rep
       // a layer without the list is valid, so the store cannot notice the loss
       if (how === 'missing' && part.endsWith('undeclared.json')) continue;
       if (how === 'cut' && part.endsWith('/files')) continue;
+      if (how === 'private' && !part.endsWith('/files')) continue;
       await damage(path);
       const opened = await ImageStore.open(store.folder);
       await opened.usedBytes();

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmod, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -46,6 +46,8 @@ interface LayerFacts {
   readonly lowerLinks?: readonly LowerLink[];
   /** false if `files` was empty after unpacking. Earlier releases do not write this field */
   readonly hasFiles?: boolean;
+  /** the mode of `files`, which shows whether `chmod -R` has run over the layer. Earlier releases do not write it */
+  readonly mode?: number;
 }
 
 /** A folder that this user may not read counts as filled. */
@@ -110,6 +112,7 @@ export class LayerStore {
     if (facts === undefined) return this.#factsFileOf(diffId);
     const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
     if (state === 'missing' || (state === 'empty' && hadFiles)) return files;
+    if (facts.mode !== undefined && facts.mode !== (await stat(files).catch(() => facts)).mode) return files;
     return undeclared === undefined ? undeclaredFileOf(files) : undefined;
   }
 
@@ -210,7 +213,8 @@ export class LayerStore {
       await chmod(files, 0o755);
       const { sizeBytes, lowerLinks, undeclared } = await fill(files);
       const hasFiles = (await stateOf(files)) === 'filled';
-      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks, hasFiles }));
+      const { mode } = await stat(files);
+      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks, hasFiles, mode }));
       await saveUndeclared(files, undeclared);
       // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
       await run('sync', ['-f', files]);
