@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
+import { textOrEmpty } from '../base/system/text-or-empty.ts';
 import { escapedHeaderName } from '../base/http/header-bytes.ts';
 import type { ClientConfig } from './types.ts';
 import type { Impersonation } from './types.ts';
@@ -37,20 +37,9 @@ export function identityHeaders(config: ClientConfig, clock: Clock): () => Heade
   return () => {
     if (tokenFile !== undefined && clock.monotonicMs() - readAtMs >= tokenFileMaxAgeMs) {
       readAtMs = clock.monotonicMs();
-      known = readToken(tokenFile) ?? known;
+      // the file may be unreadable during its replacement; the last token then stays in use
+      known = textOrEmpty(tokenFile).trim() || known;
     }
     return known === undefined ? fixed : { ...fixed, authorization: `Bearer ${known}` };
   };
-}
-
-/**
- * Returns undefined if the file is unreadable at the moment, for example during its replacement.
- * The last token then stays in use.
- */
-function readToken(file: string): string | undefined {
-  try {
-    return readFileSync(file, 'utf8').trim() || undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 
 /** Returns an empty list if there is no /proc or if the read fails, as it does when the process has just exited. */
@@ -12,17 +13,16 @@ function orEmptyList<T>(read: () => T[]): T[] {
 
 const threadsOf = (pid: number): string[] =>
   orEmptyList(() => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
-const textOf = (file: string): string => orEmptyList(() => [readFileSync(file, 'utf8')]).join();
 
 /** Returns all descendants of a process. Linux lists the children of each thread separately. */
 export const descendantsOf = (pid: number): number[] =>
   threadsOf(pid)
-    .flatMap((thread) => textOf(`${thread}/children`).match(/\d+/g)?.map(Number) ?? [])
+    .flatMap((thread) => textOrEmpty(`${thread}/children`).match(/\d+/g)?.map(Number) ?? [])
     .flatMap((child) => [child, ...descendantsOf(child)]);
 
 /** True if a thread of these processes is running, or waits for a CPU or a disk. */
 export const isAnyRunnable = (pids: readonly number[]): boolean =>
-  pids.some((pid) => threadsOf(pid).some((thread) => /\) [RD] /.test(textOf(`${thread}/stat`))));
+  pids.some((pid) => threadsOf(pid).some((thread) => /\) [RD] /.test(textOrEmpty(`${thread}/stat`))));
 
 /** The start of Linux's ephemeral port range. */
 const freePortsFrom = 32_768;
@@ -35,7 +35,7 @@ export function listensOnFixedPort(pids: readonly number[]): boolean {
   );
   const open = new Set(files.flatMap((file) => orEmptyList(() => [readlinkSync(file)])));
   return ['tcp', 'tcp6']
-    .flatMap((table) => textOf(`/proc/self/net/${table}`).split('\n'))
+    .flatMap((table) => textOrEmpty(`/proc/self/net/${table}`).split('\n'))
     .map((line) => line.trim().split(/\s+/))
     .some(
       ([, address = '', , state, , , , , , inode]) =>

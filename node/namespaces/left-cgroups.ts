@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 
 /** Returns a cluster's cgroup name. `folder` is the parent of the working directories of its init processes. */
 export const clusterCgroup = (folder: string): string =>
@@ -33,13 +34,7 @@ function ownCgroups(root: string): string[] {
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.());
 }
 
-function isInit(pid: string): boolean {
-  try {
-    return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/cmdline`, 'utf8') === initCommand;
-  } catch {
-    return false; // the process has ended
-  }
-}
+const isInit = (pid: string): boolean => /^\d+$/.test(pid) && textOrEmpty(`/proc/${pid}/cmdline`) === initCommand;
 
 /**
  * Returns the cgroups that the scripts of running init processes name. We cannot compute the names from the processes'

@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { isInstalled } from '../../base/system/programs.ts';
 import { subordinateLines } from './subordinate-lines.ts';
 import type { SubordinateLine } from './subordinate-lines.ts';
@@ -43,14 +44,6 @@ export interface OwnIds {
   readonly gids: readonly IdRange[] | undefined;
 }
 
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 /**
  * Returns the user's name and uid. Empty if the user is not in /etc/passwd, as in many CI containers. `newuidmap`
  * refuses such a user.
@@ -70,7 +63,7 @@ export function ownIds(): OwnIds {
   const names = ownNames();
   // some systems give each user subordinate ids, but lack `newuidmap`, without which the ids are useless
   const files = isInstalled('newuidmap') ? ['/etc/subuid', '/etc/subgid'] : [];
-  const [uids, gids] = files.map((path) => subordinateIds(textOf(path), names));
+  const [uids, gids] = files.map((path) => subordinateIds(textOrEmpty(path), names));
   return { uid, gid, uids, gids };
 }
 
@@ -82,7 +75,7 @@ export async function mapIds(pid: number, { uid, gid, uids, gids }: OwnIds): Pro
       await run('newgidmap', [String(pid), ...idMap(gid, gids).flat().map(String)]);
       return;
     } catch (error) {
-      if (textOf(`/proc/${pid}/uid_map`).trim() !== '') throw error;
+      if (textOrEmpty(`/proc/${pid}/uid_map`).trim() !== '') throw error;
     }
   }
   writeFileSync(`/proc/${pid}/uid_map`, `0 ${uid} 1`);

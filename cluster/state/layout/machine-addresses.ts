@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { familiesOf } from '../config/network-ranges.ts';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
@@ -27,12 +27,6 @@ export function addressesOf(name: string, families: readonly string[], interface
  * Returns none if the machine has no network.
  */
 export function machineAddresses(podCidr: string): string[] {
-  let routes: string;
-  try {
-    routes = readFileSync('/proc/net/route', 'utf8');
-  } catch {
-    return []; // this is not Linux
-  }
-  const name = defaultInterface(routes);
+  const name = defaultInterface(textOrEmpty('/proc/net/route'));
   return name === undefined ? [] : addressesOf(name, familiesOf(podCidr), networkInterfaces());
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import type { AppArmorProfile, Container, Pod } from '../../../api/types/core-v1.ts';
 import { safeSysctls } from '../../../api/pods/safe-sysctls.ts';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import type { Failure } from '../plan/pod-record.ts';
 import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
 
@@ -46,13 +46,7 @@ function wantsAppArmor(pod: Pod): boolean {
   return profiles.some((profile) => profile !== undefined && profile.type !== 'Unconfined');
 }
 
-export function hostHasAppArmor(): boolean {
-  try {
-    return readFileSync('/sys/module/apparmor/parameters/enabled', 'utf8').startsWith('Y');
-  } catch {
-    return false; // this kernel lacks the feature
-  }
-}
+export const hostHasAppArmor = (): boolean => textOrEmpty('/sys/module/apparmor/parameters/enabled').startsWith('Y');
 
 /** Refuses a pod whose security settings this node cannot enforce, with Kubernetes' message. */
 export function securityFailure(pod: Pod, support: SecuritySupport): Failure | undefined {

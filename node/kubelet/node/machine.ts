@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { arch, cpus, hostname, machine, release, totalmem, type } from 'node:os';
 import { createHash } from 'node:crypto';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { hasLoopDevices } from '../volumes/loop-device.ts';
 
 /** Facts about a node's machine. */
@@ -23,19 +23,11 @@ export interface Machine {
 
 const goArchitectures: Record<string, string> = { x64: 'amd64', ia32: '386', arm64: 'arm64', arm: 'arm' };
 
-function firstLine(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8').trim() || undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** Returns a stable substitute for a machine id or boot id that the system does not provide. */
 const derivedId = (): string => createHash('sha256').update(`${hostname()} ${machine()}`).digest('hex').slice(0, 32);
 
 function osImage(): string {
-  const text = firstLine('/etc/os-release') ?? '';
+  const text = textOrEmpty('/etc/os-release').trim();
   return /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(text)?.[1] ?? type();
 }
 
@@ -47,8 +39,8 @@ export async function readMachine(dataDir: string): Promise<Machine> {
     operatingSystem: type().toLowerCase(),
     kernelVersion: release(),
     osImage: osImage(),
-    machineId: firstLine('/etc/machine-id') ?? derivedId(),
-    bootId: firstLine('/proc/sys/kernel/random/boot_id') ?? derivedId(),
+    machineId: textOrEmpty('/etc/machine-id').trim() || derivedId(),
+    bootId: textOrEmpty('/proc/sys/kernel/random/boot_id').trim() || derivedId(),
     cpus: cpus().length,
     memoryBytes: totalmem(),
     diskBytes: disk.bsize * disk.blocks,

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { hasClients, keepClients } from './kept-clients.ts';
@@ -17,13 +17,8 @@ const bytesMaxOfRoot = 500_000;
 const transactionBytesFloor = 3_000;
 
 /** True for the machine's root user. False in a user namespace, even for its root. */
-function isMachinesRoot(): boolean {
-  try {
-    return process.getuid?.() === 0 && /^\s*0\s+0\s+4294967295\s*$/.test(readFileSync('/proc/self/uid_map', 'utf8'));
-  } catch {
-    return false;
-  }
-}
+const isMachinesRoot = (): boolean =>
+  process.getuid?.() === 0 && /^\s*0\s+0\s+4294967295\s*$/.test(textOrEmpty('/proc/self/uid_map'));
 
 /** A table's initial contents. */
 export interface TableFrame {

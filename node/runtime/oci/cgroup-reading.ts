@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 
 /**
  * Where to find a number in a file. Without `word`, it is the whole content. A string `word` is the key before the
@@ -78,15 +78,6 @@ export function numberAt({ word, factor = 1 }: Place, text: string): number {
   return Number.isFinite(number) && number < limitMax ? number : 0;
 }
 
-/** Reads synchronously, because these files are in the kernel's memory and a read takes microseconds. */
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 /**
  * Reads the given counters of a cgroup; unreadable ones are 0. `folderOf` returns a controller's folder in cgroup v1,
  * or undefined if the controller uses cgroup v2.
@@ -98,7 +89,7 @@ export function readCgroup<Q extends Quantity>(
 ): Reading<Q> {
   const texts = new Map<string, string>();
   const textAt = (path: string): string => {
-    const text = texts.get(path) ?? textOf(path);
+    const text = texts.get(path) ?? textOrEmpty(path);
     texts.set(path, text);
     return text;
   };

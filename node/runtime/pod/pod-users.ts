@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { isInitialUserNamespace } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
@@ -31,14 +31,6 @@ export function podRanges(ids: ExistingIds, max: number): number[] {
   );
 }
 
-const textOf = (path: string): string => {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-};
-
 export interface UserFiles {
   /** the content of /proc/self/uid_map */
   readonly uidMap: string;
@@ -48,10 +40,10 @@ export interface UserFiles {
 }
 
 const userFiles = (): UserFiles => ({
-  uidMap: textOf('/proc/self/uid_map'),
-  passwd: textOf('/etc/passwd'),
-  subuid: textOf('/etc/subuid'),
-  subgid: textOf('/etc/subgid'),
+  uidMap: textOrEmpty('/proc/self/uid_map'),
+  passwd: textOrEmpty('/etc/passwd'),
+  subuid: textOrEmpty('/etc/subuid'),
+  subgid: textOrEmpty('/etc/subgid'),
 });
 
 /**
