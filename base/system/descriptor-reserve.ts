@@ -3,10 +3,11 @@
  * kernel always allocates the lowest free descriptor. The process refuses new clients once that number reaches a
  * threshold, so all higher descriptors stay free for other uses.
  */
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { systemClock } from '../clock.ts';
+import { procNumber } from './proc-number.ts';
 
 /**
  * How many descriptors must be free to accept a client of each kind.
@@ -20,13 +21,7 @@ const reportPeriodMs = 10_000;
 export type ClientKind = keyof typeof reserves;
 
 /** Returns how many files this process may open; Infinity if the system does not report it. */
-export function openFilesLimit(): number {
-  try {
-    return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
-  } catch {
-    return Infinity;
-  }
-}
+export const openFilesLimit = (): number => procNumber('/proc/self/limits', 'Max open files') ?? Infinity;
 
 let limit: number | undefined;
 

@@ -1,8 +1,9 @@
 /** Checks the limits that `ulimit` sets. */
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { openFilesLimit } from './descriptor-reserve.ts';
 import { fault, findingText, ok, throwIfFault, warning } from './finding.ts';
 import type { Finding } from './finding.ts';
+import { procNumber } from './proc-number.ts';
 
 /** No cluster starts below `toStart`. A value below `min` is a fault, and one below `enough` a warning. */
 const files = { toStart: 80, min: 1024, enough: 8192 } as const;
@@ -24,25 +25,15 @@ export interface ProcessUse {
   readonly used: number;
 }
 
-/** Returns the number after `label` in a file of /proc; undefined if the file or the number is missing. */
-function numberIn(path: string, label: string): number | undefined {
-  try {
-    const digits = new RegExp(`^${label}\\s+(\\d+)`, 'm').exec(readFileSync(path, 'utf8'))?.[1];
-    return digits === undefined ? undefined : Number(digits);
-  } catch {
-    return undefined;
-  }
-}
-
 function processUse(): ProcessUse {
   const uid = process.getuid?.();
   // the kernel does not apply this limit to root
-  const limit = (uid === 0 ? undefined : numberIn('/proc/self/limits', 'Max processes')) ?? Infinity;
+  const limit = (uid === 0 ? undefined : procNumber('/proc/self/limits', 'Max processes')) ?? Infinity;
   if (limit >= uncountedLimit) return { limit, used: 0 };
   const own = readdirSync('/proc').filter(
-    (pid) => /^\d+$/.test(pid) && numberIn(`/proc/${pid}/status`, 'Uid:') === uid,
+    (pid) => /^\d+$/.test(pid) && procNumber(`/proc/${pid}/status`, 'Uid:') === uid,
   );
-  return { limit, used: own.reduce((sum, pid) => sum + (numberIn(`/proc/${pid}/status`, 'Threads:') ?? 0), 0) };
+  return { limit, used: own.reduce((sum, pid) => sum + (procNumber(`/proc/${pid}/status`, 'Threads:') ?? 0), 0) };
 }
 
 export function checkProcessLimit({ limit, used } = processUse()): Finding {

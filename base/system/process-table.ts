@@ -1,16 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { textOrEmpty } from './text-or-empty.ts';
+import { procNumber } from './proc-number.ts';
 
 /** Reads facts about processes from /proc, or from ps on systems without it. */
 
-/** Returns the fields of /proc/<pid>/stat after the command name, which can contain spaces and brackets. */
-function procStat(pid: number): string[] | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  } catch {
-    return undefined;
-  }
+/** Reads /proc/<pid>/stat. Undefined without /proc, or if there is no such process. */
+export function procStat(pid: number): Record<'state' | 'parent' | 'group' | 'started', string> | undefined {
+  const stat = textOrEmpty(`/proc/${pid}/stat`);
+  if (stat === '') return undefined;
+  // the command name before the fields can contain spaces and brackets
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return { state: fields[0] ?? '', parent: fields[1] ?? '', group: fields[2] ?? '', started: fields[19] ?? '0' };
 }
 
 function ps(pid: number, column: string): string | undefined {
@@ -34,23 +35,23 @@ export function childrenOf(pid: number): number[] {
   } catch {
     // the process has ended, or the kernel has no `children` file, so scan all processes
     return readdirSync('/proc').flatMap((name) =>
-      /^\d+$/.test(name) && procStat(Number(name))?.[1] === String(pid) ? [Number(name)] : [],
+      /^\d+$/.test(name) && procStat(Number(name))?.parent === String(pid) ? [Number(name)] : [],
     );
   }
 }
 
 /** Returns the start time of a process, to recognize a reused pid; undefined if there is no such process. */
 export function processStartOf(pid: number): string | undefined {
-  return hasProc ? procStat(pid)?.[19] : ps(pid, 'lstart');
+  return hasProc ? procStat(pid)?.started : ps(pid, 'lstart');
 }
 
 /** Returns the id of a process's group; undefined if there is no such process. */
 export function processGroupOf(pid: number): string | undefined {
-  return hasProc ? procStat(pid)?.[2] : ps(pid, 'pgid');
+  return hasProc ? procStat(pid)?.group : ps(pid, 'pgid');
 }
 
 export function processStateOf(pid: number): 'running' | 'paused' | 'gone' {
-  const letter = (hasProc ? procStat(pid)?.[0] : ps(pid, 'state'))?.[0];
+  const letter = (hasProc ? procStat(pid)?.state : ps(pid, 'state'))?.[0];
   if (letter === undefined || letter === 'Z' || letter === 'X') return 'gone';
   return letter === 'T' || letter === 't' ? 'paused' : 'running';
 }
@@ -58,10 +59,5 @@ export function processStateOf(pid: number): 'running' | 'paused' | 'gone' {
 /** Returns the resident memory in bytes; 0 if it is unknown. */
 export function residentBytesOf(pid: number): number {
   if (!hasProc) return Number(ps(pid, 'rss') ?? 0) * 1024;
-  try {
-    const match = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-    return Number(match?.[1] ?? 0) * 1024;
-  } catch {
-    return 0;
-  }
+  return (procNumber(`/proc/${pid}/status`, 'VmRSS:') ?? 0) * 1024;
 }

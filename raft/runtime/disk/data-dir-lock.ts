@@ -1,11 +1,11 @@
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { readdir, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../../base/clock.ts';
 import { systemRandom } from '../../../base/random.ts';
 import { processExists } from '../../../base/system/process-exists.ts';
+import { procStat } from '../../../base/system/process-table.ts';
 import { DiskError } from './disk-error.ts';
 
 /** Another process, or another Raft member in this process, uses the data directory. */
@@ -82,7 +82,7 @@ export async function readLocked<T>(dir: string, read: () => Promise<T>): Promis
 
 async function claim(dir: string): Promise<Claim> {
   const nonce = randomBytes(8).toString('hex');
-  const startTime = statOf(process.pid)?.startTime ?? '0';
+  const startTime = procStat(process.pid)?.started ?? '0';
   const name = `lock.${process.pid}.${startTime}.${nonce}`;
   const mine = { name, pid: process.pid, startTime, nonce };
   ownNonces.add(nonce);
@@ -122,22 +122,8 @@ async function livingRival(dir: string, mine: Claim): Promise<Claim | undefined>
 function isAlive({ pid, startTime, nonce }: Claim): boolean {
   if (pid === process.pid) return ownNonces.has(nonce);
   if (!processExists(pid)) return false;
-  const stat = statOf(pid);
+  const stat = procStat(pid);
   if (stat === undefined) return true;
   // A zombie counts as dead: it has exited, and its parent has not reaped it yet.
-  return stat.state !== 'Z' && stat.state !== 'X' && (startTime === '0' || startTime === stat.startTime);
-}
-
-/**
- * Reads the state and start time from /proc/<pid>/stat. The start time distinguishes processes that reuse a pid.
- * Undefined without /proc.
- */
-function statOf(pid: number): { state: string; startTime: string } | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return { state: fields[0] ?? '', startTime: fields[19] ?? '0' };
-  } catch {
-    return undefined;
-  }
+  return stat.state !== 'Z' && stat.state !== 'X' && (startTime === '0' || startTime === stat.started);
 }
