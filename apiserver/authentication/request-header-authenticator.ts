@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate } from 'node:tls';
 import { newUnauthorized } from '../../api/meta/status.ts';
+import { percentDecoded } from '../../base/http/percent-decoded.ts';
 import type { Authenticator } from './authenticator.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { Stage } from '../request/stage.ts';
@@ -26,14 +27,6 @@ export interface RequestHeaderSettings {
 }
 
 const lower = (names: readonly string[]): string[] => names.map((name) => name.trim().toLowerCase());
-
-function unescaped(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // like Kubernetes, keep a string with invalid percent-encoding unchanged
-  }
-}
 
 /**
  * Returns a stage that removes the identity headers after authentication.
@@ -115,7 +108,7 @@ export class RequestHeaderAuthenticator implements Authenticator {
     for (const prefix of this.#names.extra) {
       for (const header of Object.keys(ctx.headers)) {
         if (!header.startsWith(prefix)) continue;
-        const key = unescaped(header.slice(prefix.length));
+        const key = percentDecoded(header.slice(prefix.length));
         extra.set(key, [...(extra.get(key) ?? []), ...headerValues(ctx, header)]);
       }
     }

@@ -1,4 +1,5 @@
 import { newBadRequest } from '../../api/meta/status.ts';
+import { percentDecoded } from '../../base/http/percent-decoded.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
@@ -13,15 +14,6 @@ import {
   type RequestedIdentity,
 } from './impersonation.ts';
 
-/** Decodes percent-encoding. Like Kubernetes, returns invalid text unchanged. */
-function unescaped(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
 function wantedUser(ctx: RequestContext): RequestedIdentity | undefined {
   if (!Object.keys(ctx.headers).some((header) => header.startsWith('impersonate-'))) return undefined;
   const [name = ''] = headerValues(ctx, 'impersonate-user');
@@ -31,7 +23,7 @@ function wantedUser(ctx: RequestContext): RequestedIdentity | undefined {
   const extras = Object.keys(ctx.headers).filter((header) => header.startsWith(prefix));
   // use fromEntries, so that `__proto__` is an ordinary key
   const extra = Object.fromEntries(
-    extras.map((header) => [unescaped(header.slice(prefix.length)), headerValues(ctx, header)]),
+    extras.map((header) => [percentDecoded(header.slice(prefix.length)), headerValues(ctx, header)]),
   );
   if (name === '') {
     if (uid !== '' || groups.length > 0 || Object.keys(extra).length > 0) {

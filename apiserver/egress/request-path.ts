@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { percentDecoded } from '../../base/http/percent-decoded.ts';
 
 /** Characters in paths that Go's net/url escapes, but encodeURI does not. */
 const escapedToo = /[!'()*?#]/g;
@@ -16,14 +17,5 @@ export function requestPath(decoded: string): string {
 /** Cleans the path of a URL with `requestPath`. Like client-go, it drops the query. */
 export function requestUrl(url: string): string {
   const { origin, pathname } = new URL(url);
-  return `${origin}${requestPath(decodedPath(pathname))}`;
-}
-
-/** Decodes a path. A path with an invalid escape is returned unchanged. */
-function decodedPath(pathname: string): string {
-  try {
-    return decodeURIComponent(pathname);
-  } catch {
-    return pathname;
-  }
+  return `${origin}${requestPath(percentDecoded(pathname))}`;
 }

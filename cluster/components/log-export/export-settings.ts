@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
+import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
@@ -51,19 +52,11 @@ function pairsIn(
   const pairs = entries
     .flatMap((pair) => {
       const at = pair.indexOf('=');
-      return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
+      return at < 1 ? [] : [[pair.slice(0, at).trim(), percentDecoded(pair.slice(at + 1).trim())] as const];
     })
     .filter(isValid);
   if (pairs.length < entries.length) notes.push(`${source} has an entry that is not name=value, and is left out`);
   return Object.fromEntries(pairs);
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // it contains a literal %
-  }
 }
 
 /**

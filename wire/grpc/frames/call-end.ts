@@ -1,3 +1,4 @@
+import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 import type { HeaderFields } from '../../http2/hpack.ts';
 import { grpcCode } from '../server.ts';
 import type { GrpcCode } from '../server.ts';
@@ -19,13 +20,4 @@ export function callEnd(fields: HeaderFields): CallEnd {
   const text = fieldOf(fields, 'grpc-message');
   if (text !== undefined) return { code, message: percentDecoded(text) };
   return { code, message: code === grpcCode.ok ? '' : `HTTP status ${fieldOf(fields, ':status') ?? 'missing'}` };
-}
-
-/** Decodes `grpc-message`, which is percent-encoded UTF-8. */
-function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
