@@ -3,6 +3,7 @@ import { matcherOfSet } from '../api/meta/labels.ts';
 import type { Pod, Service } from '../api/types/core-v1.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
 import { pods, resourcePath } from '../client/resources.ts';
+import type { StalledLoop } from '../client/stalled-loop.ts';
 import type { KubeClient } from '../client/types.ts';
 import { isGuess, unknownId } from './model/causes/cause.ts';
 import type { Cause, EventNote } from './model/causes/cause.ts';
@@ -12,7 +13,7 @@ import type { ObjectLink } from './model/object.ts';
 import { isFault } from './model/problems.ts';
 import type { Problem } from './model/problems.ts';
 import { haltedNodeProblems, withStalls } from './model/replica-problems.ts';
-import type { HaltedNodes, Stall } from './model/replicas.ts';
+import type { HaltedNodes } from './model/replicas.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { ProblemFinder } from './problem-finder.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
@@ -73,7 +74,7 @@ export interface Scope {
   readonly more?: readonly Problem[];
   /** nodes whose process does not run */
   readonly halted?: readonly HaltedNodes[];
-  readonly stalled?: readonly Stall[];
+  readonly stalled?: readonly StalledLoop[];
 }
 
 /** Returns the last lines of a container's log; none if it cannot be read. */

@@ -1,4 +1,5 @@
 import { capitalized } from '../../base/text/capitalized.ts';
+import type { StalledLoop } from '../../client/stalled-loop.ts';
 import { type StoreAlarm, alarmsIn } from '../../client/store-alarms.ts';
 import { bad, unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
@@ -6,7 +7,7 @@ import type { ObjectLink } from './object.ts';
 import { isFault } from './problems.ts';
 import type { Problem } from './problems.ts';
 import { failuresLeft } from './replicas.ts';
-import type { HaltedNodes, ReplicaView, Stall } from './replicas.ts';
+import type { HaltedNodes, ReplicaView } from './replicas.ts';
 
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
@@ -110,7 +111,7 @@ export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem
 }
 
 /** True if a problem rests on a status or event that the stalled component would have to update. */
-function waitsFor({ name }: Stall, problem: Problem): boolean {
+function waitsFor({ name }: StalledLoop, problem: Problem): boolean {
   const { cause, broken } = problem;
   if (!isFault(problem)) return false;
   if (name === 'kube-scheduler') return cause.id === 'waits for the scheduler';
@@ -119,7 +120,7 @@ function waitsFor({ name }: Stall, problem: Problem): boolean {
 }
 
 /** Adds a problem for each stall. It replaces the problems that wait for that component, and lists their objects. */
-export function withStalls(stalls: readonly Stall[], problems: readonly Problem[]): Problem[] {
+export function withStalls(stalls: readonly StalledLoop[], problems: readonly Problem[]): Problem[] {
   const own = stalls.map((stall) => {
     const cause = bad('is blocked', `${capitalized(stall.why)}.`, `Run \`${stall.repair}\`.`);
     const problem = problemOf('components', stall.name, cause);

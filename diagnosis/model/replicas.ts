@@ -39,13 +39,6 @@ export interface HaltedNodes {
   readonly nodes: readonly string[];
 }
 
-/** Why `kube-controller-manager` or `kube-scheduler` cannot work, and the command that cures it. */
-export interface Stall {
-  readonly name: string;
-  readonly why: string;
-  readonly repair: string;
-}
-
 export interface ReplicasView {
   readonly replicas: readonly ReplicaView[];
   readonly halted: readonly HaltedNodes[];

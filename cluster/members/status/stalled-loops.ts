@@ -2,20 +2,12 @@ import type { SubjectAccessReview } from '../../../api/types/authorization-v1.ts
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
+import type { StalledLoop } from '../../../client/stalled-loop.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { everyPlace } from '../../state/layout/layout.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { askTimeoutMs } from './api-readiness.ts';
-
-/** Why the controllers or the scheduler cannot work, although their replicas are healthy. */
-export interface StalledLoop {
-  /** `kube-controller-manager` or `kube-scheduler` */
-  readonly name: string;
-  readonly why: string;
-  /** the command that cures it, or that shows what to change */
-  readonly repair: string;
-}
 
 /** A live holder, such as the real kube-scheduler, renews its Lease every few seconds. */
 const unrenewedMsMax = 30_000;

@@ -1,0 +1,8 @@
+/** Why the controllers or the scheduler cannot work, although their replicas are healthy. */
+export interface StalledLoop {
+  /** `kube-controller-manager` or `kube-scheduler` */
+  readonly name: string;
+  readonly why: string;
+  /** the command that cures it, or that shows what to change */
+  readonly repair: string;
+}
