@@ -121,7 +121,6 @@ export class Cluster {
 
   /** Starts a component. Resolves with the milliseconds until it was ready. */
   async startComponent(name: string): Promise<number> {
-    refuseRoot(this.layout.dataDir);
     return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
   }
 
@@ -141,17 +140,14 @@ export class Cluster {
    * Resolves with the PID, if the component has its own process.
    */
   async kill(name: string, kubeletOnly = false): Promise<number | undefined> {
-    refuseRoot(this.layout.dataDir);
     return this.#halt(name, 'killed') ? undefined : killComponent(this.layout, name, kubeletOnly);
   }
 
   async pause(name: string): Promise<number | undefined> {
-    refuseRoot(this.layout.dataDir);
     return this.#halt(name, 'paused') ? undefined : pauseComponent(this.layout, name);
   }
 
   async resume(name: string): Promise<number | undefined> {
-    refuseRoot(this.layout.dataDir);
     return this.#halt(name, undefined) ? undefined : resumeComponent(this.layout, name);
   }
 
@@ -225,6 +221,7 @@ export class Cluster {
    * resumes the node. Does nothing and returns false if the component has its own process.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
+    if (halt !== 'stopped') refuseRoot(this.layout.dataDir); // sudo may stop a user's components, and nothing else
     if (!isInFleet(this.layout, name)) return false;
     setHalt(this.layout, name, halt);
     return true;
