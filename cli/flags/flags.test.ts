@@ -55,7 +55,7 @@ void t.test('the error for an invalid value or an unknown flag names the flag', 
 
 void t.test('reading an unknown flag throws', (t) => {
   const values = read('--name=m1');
-  for (const getter of ['text', 'optional', 'number', 'optionalNumber', 'boolean', 'list', 'isGiven'] as const) {
+  for (const getter of ['text', 'optional', 'number', 'boolean', 'list', 'isGiven'] as const) {
     t.throws(() => values[getter]('nme'), { message: 'this command has no flag --nme' }, getter);
   }
   t.end();

@@ -60,10 +60,6 @@ export class FlagValues {
   number(name: string): number {
     return Number(this.#valueOf(name) ?? 0);
   }
-  optionalNumber(name: string): number | undefined {
-    const value = this.#valueOf(name);
-    return value === undefined ? undefined : Number(value);
-  }
   boolean(name: string): boolean {
     return this.#valueOf(name) === true;
   }
