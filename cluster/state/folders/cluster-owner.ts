@@ -2,9 +2,11 @@
  * A cluster belongs to the user who made it. The owner of its folder does not count, because root may make a cluster in
  * another user's folder, as in a container with a mounted volume.
  */
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmdirSync, statSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nearestExisting } from '../../../base/files/nearest-existing.ts';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
+import { userNameIn } from '../../../base/system/user-name.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { linkTarget } from './linked-folder.ts';
@@ -24,10 +26,7 @@ function ownerOf(path: string): number | undefined {
   }
 }
 
-function userName(uid: number): string {
-  const users = existsSync('/etc/passwd') ? readFileSync('/etc/passwd', 'utf8') : '';
-  return new RegExp(`^([^:\n]+):[^:\n]*:${uid}:`, 'm').exec(users)?.[1] ?? `user ${uid}`;
-}
+const userName = (uid: number): string => userNameIn(textOrEmpty('/etc/passwd'), uid) ?? `user ${uid}`;
 
 /** Some file systems give all files one owner, such as NFS with root_squash or a folder shared with a VM. */
 function ownerOfNewFiles(folder: string): number | undefined {

@@ -1,4 +1,5 @@
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
+import { userNameIn } from '../../../base/system/user-name.ts';
 import { isInitialUserNamespace } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
@@ -53,11 +54,7 @@ const userFiles = (): UserFiles => ({
 export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
   if (isInitialUserNamespace(ids.uids)) return '';
   const [, outside = ''] = files.uidMap.trim().split(/\s+/);
-  const name =
-    files.passwd
-      .split('\n')
-      .find((line) => line.split(':')[2] === outside)
-      ?.split(':')[0] ?? outside;
+  const name = userNameIn(files.passwd, outside) ?? outside;
   const lines = [files.subuid, files.subgid].flatMap(subordinateLines);
   const from = Math.max(subordinateFrom, ...lines.map(({ first, count }) => first + count));
   const existing = Math.min(...[ids.uids, ids.gids].map((ranges) => ranges.reduce((sum, { count }) => sum + count, 0)));
