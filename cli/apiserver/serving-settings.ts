@@ -1,9 +1,9 @@
+import { checkPair } from '../../base/crypto/key-pair.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { NamedCertificate, Renewed, ServingTls } from '../../apiserver/transport/serving-tls.ts';
-import { checkPair } from '../../wire/grpc/tls-files.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';

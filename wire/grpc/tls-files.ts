@@ -1,6 +1,7 @@
+import { type KeyPair, type PairPaths, checkPair, readPairFiles } from '../../base/crypto/key-pair.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
@@ -9,14 +10,9 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { TlsPem, TlsSettings } from './tls.ts';
 
-interface Pair {
-  readonly cert: string;
-  readonly key: string;
-}
-
-export interface TlsPaths extends Pair {
+export interface TlsPaths extends PairPaths {
   readonly ca?: string | undefined;
-  readonly client?: Pair | undefined;
+  readonly client?: PairPaths | undefined;
   /** the file with the certificate revocation list */
   readonly crl?: string | undefined;
 }
@@ -32,17 +28,9 @@ interface Loaded {
   readonly revoked: ReadonlySet<string>;
 }
 
-/** Throws if the certificate is unreadable, or if the key does not match it. */
-export function checkPair(cert: string, key: string): X509Certificate {
-  const certificate = new X509Certificate(cert);
-  if (!certificate.checkPrivateKey(createPrivateKey(key))) throw new Error('the key does not match the certificate');
-  return certificate;
-}
-
-function readPair(paths: Pair): Pair {
+function readPair(paths: PairPaths): KeyPair {
   return withErrorPrefix(`cannot use the certificate ${paths.cert} with the key ${paths.key}`, () => {
-    const cert = readFileSync(paths.cert, 'utf8');
-    const key = readFileSync(paths.key, 'utf8');
+    const { cert, key } = readPairFiles(paths);
     checkPair(cert, key);
     return { cert, key };
   });

@@ -4,6 +4,7 @@ import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
+import type { KeyPair } from '../../../base/crypto/key-pair.ts';
 import { serialNumber } from '../../../base/crypto/serial-number.ts';
 
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
@@ -12,11 +13,7 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 /** Certificates are backdated, because clocks may differ a little. */
 const backdateMs = 5 * 60_000;
 
-/** PEM strings of a certificate and its key. */
-export interface KeyPair {
-  readonly cert: string;
-  readonly key: string;
-}
+export type { KeyPair };
 
 /** The subject of a certificate. `organizations` are Kubernetes groups. `names` are host names and IP addresses. */
 export interface Subject {

@@ -3,8 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
+import { silentLog } from '../../../base/log.ts';
+import type { Layout } from '../layout/layout.ts';
 import { createCa } from './certificate.ts';
 import { readPair, writePair } from './pem-files.ts';
+import { renewedPair } from './renewed-pair.ts';
 
 void t.test('a reader gets a certificate with its own key at every step of a renewal', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
@@ -22,4 +25,14 @@ void t.test('a reader gets a certificate with its own key at every step of a ren
 
   writeFileSync(join(dir, 'one.key'), pairs[0]!.key);
   t.throws(() => readPair(dir, 'one'), { message: /one\.key is missing or damaged/ });
+});
+
+void t.test('a component that starts between the writes of key and certificate gets the new pair', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+  t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+  const [old, renewed] = await Promise.all([createCa('old', 1), createCa('new', 1)]);
+  await writePair(dir, 'one', { cert: old.cert, key: renewed.key }, false);
+  writeFileSync(join(dir, 'one.next'), renewed.cert);
+  const tls = await renewedPair({ pkiDir: dir } as Layout, 'one', silentLog);
+  t.hasStrict(tls, { cert: renewed.cert, key: renewed.key });
 });

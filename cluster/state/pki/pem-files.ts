@@ -1,7 +1,8 @@
-import { X509Certificate, createPrivateKey } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { type PairPaths, certificateOf, readPairFiles } from '../../../base/crypto/key-pair.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { KeyPair } from './certificate.ts';
@@ -27,14 +28,8 @@ export function readPkiFile(dir: string, file: string): string {
   throw damaged(join(dir, file));
 }
 
-/** Returns the certificate, unless either part is unreadable or the key does not match. */
-function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
-  try {
-    const certificate = new X509Certificate(cert);
-    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
-  } catch {
-    return undefined;
-  }
+export function pairPathsIn(dir: string, name: string): Required<PairPaths> {
+  return { cert: join(dir, `${name}.crt`), key: join(dir, `${name}.key`), next: join(dir, `${name}.next`) };
 }
 
 /**
@@ -42,22 +37,18 @@ function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
  * at every moment. The key comes first, because other code assumes that it exists if the certificate exists.
  */
 export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
-  const file = (ending: string): string => join(dir, `${name}.${ending}`);
-  const isRenewal = existsSync(file('crt'));
-  if (isRenewal) await writeWhole(file('next'), pair.cert, { isDurable: false });
-  await writeWhole(file('key'), pair.key, { isDurable });
-  await writeWhole(file('crt'), pair.cert, { mode: 0o644, isDurable });
-  if (isRenewal) await rm(file('next'), { force: true });
+  const { cert, key, next } = pairPathsIn(dir, name);
+  const isRenewal = existsSync(cert);
+  if (isRenewal) await writeWhole(next, pair.cert, { isDurable: false });
+  await writeWhole(key, pair.key, { isDurable });
+  await writeWhole(cert, pair.cert, { mode: 0o644, isDurable });
+  if (isRenewal) await rm(next, { force: true });
 }
 
 /** Returns a certificate with its own key, also while they are being renewed. */
 export function readPair(dir: string, name: string): KeyPair {
-  const key = readPkiFile(dir, `${name}.key`);
-  const next = { cert: textOf(join(dir, `${name}.next`)), key };
-  if (next.cert !== '' && certificateOf(next)) return next;
-  const pair = { cert: readPkiFile(dir, `${name}.crt`), key };
+  const pair = readPairFiles(pairPathsIn(dir, name), (path) => readPkiFile(dir, basename(path)));
   if (certificateOf(pair)) return pair;
-  if (readPkiFile(dir, `${name}.key`) !== key) return readPair(dir, name);
   throw damaged(join(dir, unusableFileOf(dir, name)[0] ?? `${name}.key`));
 }
 

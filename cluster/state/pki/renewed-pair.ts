@@ -5,11 +5,11 @@ import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { CaName } from './authorities.ts';
 import type { KeyPair } from './certificate.ts';
+import { pairPathsIn } from './pem-files.ts';
 
 /** Returns the paths of a certificate, its key and, if `ca` is given, the certificate of that CA. */
 export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPaths {
-  const file = (of: string): string => join(pkiDir, of);
-  return { cert: file(`${name}.crt`), key: file(`${name}.key`), ca: ca && file(`${ca}.crt`) };
+  return { ...pairPathsIn(pkiDir, name), ca: ca && join(pkiDir, `${ca}.crt`) };
 }
 
 /**
