@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import t from 'tap';
 import { sleep } from '../clock.ts';
@@ -31,3 +31,15 @@ void t.test(
     t.strictSame(released.map(processStateOf), ['paused', 'running']);
   },
 );
+
+void t.test('killDescendantsOnExit() warns and continues if its guard cannot start', (t) => {
+  const program = `
+const { killDescendantsOnExit } = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)});
+try { for (;;) require('node:fs').openSync('/dev/null'); } catch {}
+killDescendantsOnExit(2).release();`;
+  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '--import', 'tsx', '-e', program];
+  const { status, stderr } = spawnSync('sh', limited, { encoding: 'utf8' });
+  t.match(stderr, /its processes will keep running: spawn \/bin\/sh EMFILE/);
+  t.equal(status, 0);
+  t.end();
+});
