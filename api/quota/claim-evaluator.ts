@@ -1,5 +1,6 @@
 import { quantityOf, unitsOf, type Quantity } from '../meta/quantity.ts';
 import type { PersistentVolumeClaim } from '../types/core-v1.ts';
+import { storageClassOf } from '../volumes/binding.ts';
 import { countName, matchesScope, one, type Evaluator } from './evaluator.ts';
 import { maxLists, quantityList } from '../meta/quantity-list.ts';
 
@@ -7,10 +8,6 @@ const claimCount = countName('', 'persistentvolumeclaims');
 const names = ['persistentvolumeclaims', 'requests.storage'];
 /** `gold.storageclass.storage.k8s.io/requests.storage` */
 const classInfix = '.storageclass.storage.k8s.io/';
-const betaAnnotation = 'volume.beta.kubernetes.io/storage-class';
-
-const classOf = ({ metadata, spec }: PersistentVolumeClaim): string =>
-  metadata?.annotations?.[betaAnnotation] ?? spec?.storageClassName ?? '';
 
 /** The requested size in whole bytes, or the allocated size if that is larger, as after a failed expansion. */
 function storageOf({ spec, status }: PersistentVolumeClaim): Quantity | undefined {
@@ -49,7 +46,7 @@ export const claimEvaluator: Evaluator<PersistentVolumeClaim> = {
       ['persistentvolumeclaims', one],
       [claimCount, one],
     ]);
-    const className = classOf(claim);
+    const className = storageClassOf(claim);
     const storage = storageOf(claim);
     if (storage !== undefined) usage.set('requests.storage', storage);
     if (className === '') return usage;

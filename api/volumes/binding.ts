@@ -12,7 +12,8 @@ export const selectedNode = 'volume.kubernetes.io/selected-node';
 export const storageProvisioner = 'volume.kubernetes.io/storage-provisioner';
 /** the name of `storageProvisioner` before Kubernetes 1.23; provisioners still read it */
 export const betaStorageProvisioner = 'volume.beta.kubernetes.io/storage-provisioner';
-const betaClass = 'volume.beta.kubernetes.io/storage-class';
+/** the legacy annotation that predates the `storageClassName` field */
+export const betaClass = 'volume.beta.kubernetes.io/storage-class';
 
 /** Returns the storage class; '' if there is none. */
 export const storageClassOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>

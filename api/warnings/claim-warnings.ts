@@ -1,5 +1,6 @@
 import { isWhole, canonicalQuantity, parseQuantity } from '../meta/quantity.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../types/core-v1.ts';
+import { betaClass } from '../volumes/binding.ts';
 import { nodeSelectorTermWarnings } from './node-labels.ts';
 
 export const fractionWarning = (path: string, text: string | undefined): string[] =>
@@ -12,7 +13,6 @@ export const claimSpecWarnings = (spec: PersistentVolumeClaimSpec | undefined, p
   ...fractionWarning(`${path}.resources.limits[storage]`, spec?.resources?.limits?.['storage']),
 ];
 
-const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const classWarning = 'deprecated since v1.8; use "storageClassName" attribute instead';
 const mountAnnotation = 'volume.beta.kubernetes.io/mount-options';
 
@@ -20,7 +20,7 @@ const annotationWarning = (annotations: Record<string, string> | undefined, key:
   annotations?.[key] === undefined ? [] : [`metadata.annotations[${key}]: ${why}`];
 
 export const claimWarnings = (claim: PersistentVolumeClaim): string[] => [
-  ...annotationWarning(claim.metadata?.annotations, classAnnotation, classWarning),
+  ...annotationWarning(claim.metadata?.annotations, betaClass, classWarning),
   ...claimSpecWarnings(claim.spec, 'spec'),
 ];
 
@@ -35,7 +35,7 @@ const goneSources = {
 
 export function persistentVolumeWarnings({ metadata, spec }: PersistentVolume): string[] {
   const warnings = [
-    ...annotationWarning(metadata?.annotations, classAnnotation, classWarning),
+    ...annotationWarning(metadata?.annotations, betaClass, classWarning),
     ...annotationWarning(
       metadata?.annotations,
       mountAnnotation,

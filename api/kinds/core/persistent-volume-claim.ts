@@ -1,5 +1,5 @@
 import { accessModesText, age, nameOf, unset } from '../../columns/cell-text.ts';
-import { oldClassAnnotation, phaseOf } from '../../columns/volume-text.ts';
+import { phaseOf } from '../../columns/volume-text.ts';
 import { clone } from '../../meta/clone.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
@@ -9,6 +9,7 @@ import { compareQuantities, parseQuantity, unitsOf } from '../../meta/quantity.t
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../types/core-v1.ts';
 import { validateClaimSpec } from '../../validation/claim-spec.ts';
 import { isNativeResource } from '../../validation/resource-names.ts';
+import { storageClassOf, betaClass } from '../../volumes/binding.ts';
 import { claimWarnings } from '../../warnings/claim-warnings.ts';
 import { kind } from '../kind.ts';
 
@@ -19,7 +20,6 @@ const resizeStates = [
   'NodeResizeInfeasible',
   'NodeResizePending',
 ];
-const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
 const validateClaim = (claim: PersistentVolumeClaim): FieldError[] => [
   ...validateObjectMeta(claim.metadata, true, nameIsDnsSubdomain),
@@ -34,7 +34,7 @@ function withoutAllowedChanges(
   const now = clone(claim.spec ?? {});
   const before = clone(old.spec ?? {});
   if (!before.volumeName) before.volumeName = now.volumeName;
-  const annotated = old.metadata?.annotations?.[classAnnotation];
+  const annotated = old.metadata?.annotations?.[betaClass];
   const named = now.storageClassName;
   if (named !== undefined && before.storageClassName === undefined && (annotated ?? named) === named) {
     before.storageClassName = named;
@@ -72,11 +72,11 @@ function validateAttributesClass(claim: PersistentVolumeClaim, old: PersistentVo
 
 function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
   const [now, before] = withoutAllowedChanges(claim, old);
-  const annotation = (of: PersistentVolumeClaim): string => of.metadata?.annotations?.[classAnnotation] ?? '';
+  const annotation = (of: PersistentVolumeClaim): string => of.metadata?.annotations?.[betaClass] ?? '';
   const moved = old.spec?.storageClassName === undefined && claim.spec?.storageClassName === annotation(old);
   const errors = validateClaim(claim);
   if (annotation(claim) !== annotation(old) && !(moved && annotation(claim) === '')) {
-    errors.push(...validateImmutable(annotation(claim), annotation(old), `metadata.annotations[${classAnnotation}]`));
+    errors.push(...validateImmutable(annotation(claim), annotation(old), `metadata.annotations[${betaClass}]`));
   }
   if (!specEqual(now, before)) {
     const why =
@@ -178,7 +178,7 @@ export const persistentVolumeClaim = kind<PersistentVolumeClaim>({
         object.spec?.volumeName ?? '',
         bound ? (object.status?.capacity?.['storage'] ?? '0') : '',
         bound ? accessModesText(object.status?.accessModes) : '',
-        object.metadata?.annotations?.[oldClassAnnotation] ?? object.spec?.storageClassName ?? '',
+        storageClassOf(object),
         object.spec?.volumeAttributesClassName ?? unset,
         age(object, nowMs),
         object.spec?.volumeMode ?? unset,

@@ -1,7 +1,8 @@
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { accessModesText, age, nameOf, unset } from '../../columns/cell-text.ts';
-import { oldClassAnnotation, phaseOf } from '../../columns/volume-text.ts';
+import { phaseOf } from '../../columns/volume-text.ts';
 import type { PersistentVolume } from '../../types/core-v1.ts';
+import { storageClassOf } from '../../volumes/binding.ts';
 import { persistentVolumeWarnings } from '../../warnings/claim-warnings.ts';
 import { kind } from '../kind.ts';
 import { validatePersistentVolume, validatePersistentVolumeUpdate } from './persistent-volume-validation.ts';
@@ -48,7 +49,7 @@ export const persistentVolume = kind<PersistentVolume>({
         object.spec?.persistentVolumeReclaimPolicy ?? '',
         phaseOf(object, object.status?.phase),
         claim === undefined ? '' : `${claim.namespace ?? ''}/${claim.name ?? ''}`,
-        object.metadata?.annotations?.[oldClassAnnotation] ?? object.spec?.storageClassName ?? '',
+        storageClassOf(object),
         object.spec?.volumeAttributesClassName ?? unset,
         object.status?.reason ?? '',
         age(object, nowMs),

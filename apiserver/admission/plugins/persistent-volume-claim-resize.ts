@@ -1,12 +1,10 @@
 import { quantityList } from '../../../api/meta/quantity-list.ts';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
+import { storageClassOf } from '../../../api/volumes/binding.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-const betaAnnotation = 'volume.beta.kubernetes.io/storage-class';
-const classOf = ({ metadata, spec }: PersistentVolumeClaim): string =>
-  metadata?.annotations?.[betaAnnotation] ?? spec?.storageClassName ?? '';
 const sizeOf = ({ spec }: PersistentVolumeClaim): bigint =>
   quantityList(spec?.resources?.requests).get('storage')?.nano ?? 0n;
 
@@ -21,9 +19,11 @@ export const persistentVolumeClaimResize = (store: ObjectStore): AdmissionPlugin
     const old = request.old as unknown as PersistentVolumeClaim;
     if (sizeOf(claim) <= sizeOf(old)) return;
     if (old.status?.phase !== 'Bound') throw refusal(request, 'Only bound persistent volume claims can be expanded');
-    const name = classOf(claim);
+    const name = storageClassOf(claim);
     const found =
-      name !== '' && name === classOf(old) ? await store.get('storage.k8s.io', 'storageclasses', '', name) : undefined;
+      name !== '' && name === storageClassOf(old)
+        ? await store.get('storage.k8s.io', 'storageclasses', '', name)
+        : undefined;
     if (found?.['allowVolumeExpansion'] === true) return;
     const why =
       'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize';
