@@ -5,7 +5,7 @@ import { validateImmutable, validateNonnegative, validateObjectMeta } from '../.
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { Deployment, DeploymentSpec, DeploymentStrategy } from '../../types/apps-v1.ts';
 import { intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
-import { validateSelectorAndTemplate } from '../../validation/workload.ts';
+import { validateSelectorAndTemplate, validateCounts, validatePartsOfReplicas } from '../../validation/workload.ts';
 import { newPodNameWarnings, workloadWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
 import { workloadScale } from './workload-scale.ts';
@@ -75,13 +75,8 @@ const counts = [
 
 function validateDeploymentStatusUpdate(deployment: Deployment, old: Deployment): FieldError[] {
   const status = deployment.status ?? {};
-  const errors: FieldError[] = [];
-  for (const key of counts) errors.push(...validateNonnegative(status[key], `status.${key}`));
-  const replicas = status.replicas ?? 0;
-  for (const key of ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const) {
-    const count = status[key] ?? 0;
-    if (count > replicas) errors.push(invalid(`status.${key}`, count, 'cannot be greater than status.replicas'));
-  }
+  const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  const errors = [...validateCounts(status, counts), ...validatePartsOfReplicas(status, parts)];
   if ((status.availableReplicas ?? 0) > (status.readyReplicas ?? 0)) {
     const why = 'cannot be greater than readyReplicas';
     errors.push(invalid('status.availableReplicas', status.availableReplicas, why));

@@ -4,7 +4,7 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { ReplicaSet, ReplicaSetSpec } from '../../types/apps-v1.ts';
-import { validateSelectorAndTemplate } from '../../validation/workload.ts';
+import { validateSelectorAndTemplate, validateCounts, validatePartsOfReplicas } from '../../validation/workload.ts';
 import { newPodNameWarnings, workloadWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
 import { workloadScale } from './workload-scale.ts';
@@ -40,14 +40,8 @@ const counts = [
 
 function validateReplicaSetStatusUpdate(replicaSet: ReplicaSet): FieldError[] {
   const { status } = replicaSet;
-  const errors: FieldError[] = [];
-  for (const key of counts) errors.push(...validateNonnegative(status?.[key], `status.${key}`));
-  for (const key of ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const) {
-    const count = status?.[key] ?? 0;
-    if (count > (status?.replicas ?? 0)) {
-      errors.push(invalid(`status.${key}`, count, 'cannot be greater than status.replicas'));
-    }
-  }
+  const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  const errors = [...validateCounts(status, counts), ...validatePartsOfReplicas(status, parts)];
   if ((status?.availableReplicas ?? 0) > (status?.readyReplicas ?? 0)) {
     errors.push(invalid('status.availableReplicas', status?.availableReplicas, 'cannot be greater than readyReplicas'));
   }
