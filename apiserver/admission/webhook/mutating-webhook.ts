@@ -13,7 +13,8 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-
 import type { Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
-import { authorizationFor, shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
+import { authorizationOf } from '../policy/policy-subject.ts';
+import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
 const pluginName = 'MutatingAdmissionWebhook';
@@ -80,7 +81,7 @@ export const mutatingAdmissionWebhook = (
     reinvocation?.begins(pluginName, request.object);
     for (const hook of hooks) {
       const { webhook } = hook;
-      const subject = await shouldCall(webhook, request, store, authorizationFor(authorizer, request));
+      const subject = await shouldCall(webhook, request, store, authorizationOf(authorizer, request));
       const key = `${pluginName}/${hook.key}`;
       if (subject === undefined || reinvocation?.skips(key)) continue;
       const answer = await invokeWebhook(webhook, subject, services, 'admit');

@@ -3,7 +3,8 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 import type { Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
-import { authorizationFor, shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
+import { authorizationOf } from '../policy/policy-subject.ts';
+import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
 const prefix = 'failed-open.validating.webhook.admission.k8s.io/round_0_index_';
@@ -21,7 +22,7 @@ export const validatingAdmissionWebhook = (
     if (store === undefined) return;
     const hooks = await webhooksOf<ValidatingWebhook>('validatingwebhookconfigurations', store);
     if (hooks.length === 0) return;
-    const authorization = authorizationFor(authorizer, request);
+    const authorization = authorizationOf(authorizer, request);
     const calls: { hook: Hook<ValidatingWebhook>; subject: Subject }[] = [];
     for (const hook of hooks) {
       const subject = await shouldCall(hook.webhook, request, store, authorization);

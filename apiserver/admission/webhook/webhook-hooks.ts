@@ -9,11 +9,10 @@ import type {
 import { environmentOf } from '../../../api/cel/admission-environment.ts';
 import { newForbidden, newInternalError } from '../../../api/meta/status.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
-import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
-import { Activation, Authorization, type Subject } from '../evaluation.ts';
+import { Activation, type Authorization, type Subject } from '../evaluation.ts';
 import { compileConditions, conditionsHold, type CompiledConditions } from '../match-conditions.ts';
 import { matchRules, selectorsMatch } from '../matching.ts';
 import { subjectOf } from '../policy/policy-subject.ts';
@@ -87,6 +86,3 @@ export const shouldCall = async (
   });
   return (await conditionsMatch(webhook, subject, authorization)) ? subject : undefined;
 };
-
-export const authorizationFor = (authorizer: Authorizer, request: AdmissionRequest): Authorization =>
-  new Authorization(authorizer, request.user);
