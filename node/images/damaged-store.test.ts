@@ -61,6 +61,8 @@ void t.test('a missing, empty, cut or private part affects only its image, and a
       );
       const damaged = (await opened.damaged()).map((each) => [each.id, each.path]);
       t.strictSame(damaged, /^(names|uses)/.test(part) ? [] : [[image.id, path]], name);
+      if (how === 'private' && !path.startsWith(image.layers[2]!))
+        t.equal(await opened.resolve('app'), undefined, name);
       await opened.load(join(root, 'app'));
       await opened.use('container', image.id);
       t.strictSame([await opened.list(), await opened.damaged()], [before, []], name);

@@ -101,6 +101,10 @@ export class LayerStore {
     return objectIn(await readFile(this.#factsFileOf(diffId), 'utf8').catch(() => '')) as LayerFacts | undefined;
   }
 
+  async #isChanged(diffId: string, { mode }: LayerFacts): Promise<boolean> {
+    return mode !== undefined && mode !== (await stat(this.filesOf(diffId)).catch(() => undefined))?.mode;
+  }
+
   /** Returns the path of a layer's missing or damaged part. It does not check the single files in `files`. */
   async #damageOf(diffId: string): Promise<string | undefined> {
     const files = this.filesOf(diffId);
@@ -112,7 +116,7 @@ export class LayerStore {
     if (facts === undefined) return this.#factsFileOf(diffId);
     const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
     if (state === 'missing' || (state === 'empty' && hadFiles)) return files;
-    if (facts.mode !== undefined && facts.mode !== (await stat(files).catch(() => facts)).mode) return files;
+    if (await this.#isChanged(diffId, facts)) return files;
     return undeclared === undefined ? undeclaredFileOf(files) : undefined;
   }
 
@@ -127,14 +131,16 @@ export class LayerStore {
     return (await Promise.all(ids.map((id) => this.#damageOf(id)))).find((path) => path !== undefined);
   }
 
-  /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if any is absent. */
+  /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if any is unusable. */
   async stackOf(diffIds: readonly string[]): Promise<Map<string, number> | undefined> {
     const facts = await Promise.all(diffIds.map((diffId) => this.#factsOf(diffId)));
     const copiesIds = facts.some((each) => each?.lowerLinks) ? copiesIdsOf(diffIds) : [];
     const stack = new Map<string, number>();
     for (const [i, diffId] of diffIds.entries()) {
-      const layers: [string, number | undefined][] = [[diffId, facts[i]?.sizeBytes]];
-      if (facts[i]?.lowerLinks) layers.push([copiesIds[i] ?? '', await this.#sizeOf(copiesIds[i] ?? '')]);
+      const own = facts[i];
+      if (own === undefined || (await this.#isChanged(diffId, own))) return undefined;
+      const layers: [string, number | undefined][] = [[diffId, own.sizeBytes]];
+      if (own.lowerLinks) layers.push([copiesIds[i] ?? '', await this.#sizeOf(copiesIds[i] ?? '')]);
       for (const [id, sizeBytes] of layers) {
         if (sizeBytes === undefined) return undefined;
         stack.delete(id); // if a layer occurs twice, keep only its upper position
