@@ -227,7 +227,9 @@ class Campaign {
   /** Waits until the next renewal. Returns true if the witness reports that this leader is cut off from the others. */
   async #waitForRenewal(renewed: boolean, signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options;
-    if (witness !== undefined && renewed) return waitForWitnessedRenewal(witness, this.#clock, this.#renewMs, signal);
+    // the witness's checks are too coarse to time the renewals of a short Lease
+    if (witness !== undefined && renewed && this.#renewMs > 2 * witnessCheckMs)
+      return waitForWitnessedRenewal(witness, this.#clock, this.#renewMs, signal);
     await sleep(renewed ? this.#renewMs : this.#retryMs, this.#clock, signal).catch(() => {});
     return this.#isCutOff();
   }

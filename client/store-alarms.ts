@@ -5,7 +5,8 @@ const fullStore: StoreAlarm = {
   name: 'NOSPACE',
   text: 'the store has reached its quota, so all writes fail',
   advice:
-    'Delete large ConfigMaps, Secrets or custom resources; writes resume within a minute. See docs/guides/store-maintenance.md',
+    'Delete large ConfigMaps, Secrets or custom resources; writes resume within a minute. ' +
+    'An external etcd then also needs `etcdctl defrag` and `etcdctl alarm disarm`. See docs/guides/store-maintenance.md',
 };
 
 /** True for the alarm that the members' data differs. Replicas add the name that it refers to, as in `(replica-3)`. */

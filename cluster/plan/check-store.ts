@@ -1,15 +1,14 @@
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
-import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
-import { pemTls } from '../../wire/grpc/tls.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
+import { askEtcd, authRefusal } from '../members/status/ask-etcd.ts';
 import { runningComponents } from '../processes/processes.ts';
 import { foundersOfLeftData } from './left-data.ts';
 
@@ -17,7 +16,6 @@ const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
 /** Every cluster writes this key at its first start, so it shows whether an etcd holds a cluster's data. */
 const firstKey = '/registry/namespaces/kube-system';
-const authRefusal = /etcdserver: (user name is empty|permission denied)/;
 const authAdvice =
   'This etcd has authentication enabled, and Kuorum logs in only with a client certificate. Start etcd with --client-cert-auth, ' +
   `and set store.certFile and store.keyFile to a certificate whose common name is an etcd user who may read and write below /registry/. See ${guide}`;
@@ -42,21 +40,13 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
 
 /** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, and for kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
-  const tls = externalTls(config);
-  const clients: GrpcClient[] = [];
-  const ask = async (url: string): Promise<boolean | 'kine'> => {
-    try {
-      const client = new GrpcClient(url, pemTls(tls));
-      clients.push(client);
-      if (await isKine(client, askTimeoutMs / 2)) return 'kine';
-      const request = { key: Buffer.from(firstKey), countOnly: true };
-      return (await callEtcd<{ count: number }>(client, 'KV/Range', request, askTimeoutMs)).count > 0;
-    } catch (error) {
-      throw new Error(`${url}: ${messageOf(error)}`, { cause: error });
-    }
-  };
+  const request = { key: Buffer.from(firstKey), countOnly: true };
   try {
-    const answer = await Promise.any(config.store.endpoints.map(ask));
+    const answer = await askEtcd(config, async (client) =>
+      (await isKine(client, askTimeoutMs / 2))
+        ? 'kine'
+        : (await callEtcd<{ count: number }>(client, 'KV/Range', request, askTimeoutMs)).count > 0,
+    );
     if (answer === 'kine') throw new UserError(`store.endpoints: ${kineRefusal}`);
     return answer;
   } catch (error) {
@@ -67,8 +57,6 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
     const next =
       'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are valid for its client port';
     throw new UserError(`no etcd of store.endpoints answers:${reasons}\n${next}`);
-  } finally {
-    for (const client of clients) client.close();
   }
 }
 

@@ -50,6 +50,9 @@ const shortNames: Readonly<Record<string, string>> = {
 /** Controllers that run only if `--controllers` lists them. As in Kubernetes, `*` does not include them. */
 const onlyByName: ReadonlySet<string> = new Set(['selinux-warning-controller']);
 
+/** As in kube-controller-manager, a list may name these although they run only with a cloud provider. */
+const ofCloud = /^(cloud-node|cloud-node-lifecycle|node-route|service-lb)-controller$/;
+
 /**
  * Returns the controllers that a `--controllers` list chooses: `*` means all, `-name` excludes one.
  * Throws for an unknown name.
@@ -61,7 +64,7 @@ export function chosenControllers(list: readonly string[], known: readonly strin
     return { isOut, name: Object.hasOwn(shortNames, name) ? (shortNames[name] as string) : name };
   });
   for (const { name } of entries) {
-    if (name === '*' || known.includes(name)) continue;
+    if (name === '*' || known.includes(name) || ofCloud.test(name)) continue;
     throw new UserError(`"${name}" is not in the list of known controllers: ${known.join(', ')}`);
   }
   const has = (name: string, out: boolean): boolean =>

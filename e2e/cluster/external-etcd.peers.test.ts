@@ -15,14 +15,21 @@ import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
-const skip = skipUnlessInstalled('kubectl', 'etcd-3.7', 'etcdutl-3.7', 'kube-apiserver');
+const skip = skipUnlessInstalled(
+  'kubectl',
+  'etcd-3.7',
+  'etcdutl-3.7',
+  'kube-apiserver',
+  'kube-controller-manager',
+  'kube-scheduler',
+);
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-external-'));
 const port = await freePortBlock(3);
 const [clientPort, peerPort] = await freePorts(2);
 const page = readFileSync('docs/guides/standard-parts.md', 'utf8')
   .replaceAll('2379', `${clientPort}`)
   .replaceAll('6443', `${port}`);
-const blockOf = (language: string): string => page.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? '';
+const blockOf = (language: string, n = 1): string => page.split(`\`\`\`${language}\n`)[n]?.split('```')[0] ?? '';
 
 mkdirSync(join(folder, 'bin'));
 const programs = {
@@ -88,12 +95,20 @@ void t.test('a cluster moves to etcd, and then to kube-apiserver', { skip }, asy
   await untilHealthy();
   t.match((await run('kuorum up --detach')).stderr, /has no data of this cluster/);
   await stopEmpty();
-  serve(t, etcd('data'));
+  const stopEtcd = serve(t, etcd('data'));
   await untilHealthy();
   await playSession(t, start, run);
   await output(
     'kubectl scale deployment web --replicas 2 && kubectl wait deployment web --for jsonpath={.status.readyReplicas}=2 --timeout 200s',
   );
+
+  await stopEtcd();
+  for (const command of ['status', 'doctor', 'why']) {
+    const { stdout, stderr } = await run(`kuorum ${command}`);
+    t.match(stdout + stderr, /no etcd of store.endpoints answers: .*ECONNREFUSED/, command);
+  }
+  serve(t, etcd('data'));
+  await eventually('the API serves again', async () => (await run('kuorum why')).code !== 2, 240_000);
 
   for (const command of [
     'backup --once --to b',
@@ -111,6 +126,17 @@ void t.test('a cluster moves to etcd, and then to kube-apiserver', { skip }, asy
   }
   await output('kuorum scale --replicas 3 && kuorum stop replica-1 && kuorum stop replica-2');
   await output('kubectl create configmap through-the-third --from-literal a=1 && kuorum down');
+
+  appendFileSync(file, blockOf('yaml', 2));
+  await output('kuorum up --detach');
+  const real = '--kubeconfig .kuorum/kubeconfig --leader-elect=false --secure-port 0';
+  const keys = '--service-account-private-key-file .kuorum/pki/sa.key --root-ca-file .kuorum/pki/ca.crt';
+  const stopReal = serve(t, `kube-scheduler ${real} & kube-controller-manager ${real} ${keys}`);
+  await output('kubectl create deployment real --image nginx && kubectl create service loadbalancer real --tcp 80');
+  await output('kubectl rollout status deployment real --timeout 200s');
+  await output('kubectl wait service real --for jsonpath={.status.loadBalancer.ingress} --timeout 200s');
+  await stopReal();
+  await output('kuorum down');
 
   serve(t, blockOf('sh'));
   await eventually('kube-apiserver is ready', async () => (await run('kubectl get --raw /readyz')).code === 0, 600_000);

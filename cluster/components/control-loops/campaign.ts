@@ -8,6 +8,7 @@ import type { LeaderElectionOptions } from '../../../client/leader-election.ts';
 import type { LeaseWitness } from '../../../client/lease-witness.ts';
 import type { EtcdMember } from '../../../store/etcd/member/member.ts';
 import { socketIn } from '../../../base/net/unix-socket.ts';
+import { hasOwnStore } from '../../state/config/external-store.ts';
 import { familiesOf, nodeBits } from '../../state/config/network-ranges.ts';
 import type { Layout, ReplicaPlace } from '../../state/layout/layout.ts';
 import { hasNodeNetwork } from '../../state/layout/node-network.ts';
@@ -34,14 +35,14 @@ const probeAfterSilenceMs = 30_000;
 
 function electionTimes(
   leaseMs: number,
-  hasWitness: boolean,
+  hearsReplicas: boolean,
 ): Required<Pick<LeaderElectionOptions, 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs' | 'renewPeriodMs'>> {
-  const leaseDurationMs = hasWitness ? Math.max(writtenLeaseMs, leaseMs) : leaseMs;
+  const leaseDurationMs = hearsReplicas ? Math.max(writtenLeaseMs, leaseMs) : leaseMs;
   return {
     leaseDurationMs,
     renewDeadlineMs: (leaseDurationMs * 2) / 3,
     retryPeriodMs: Math.round(leaseMs / 5),
-    renewPeriodMs: leaseDurationMs / (hasWitness ? 2 : 5),
+    renewPeriodMs: leaseDurationMs / (hearsReplicas ? 2 : 5),
   };
 }
 
@@ -102,7 +103,7 @@ async function campaign(
   layout: Layout,
   replica: ReplicaPlace,
   servers: readonly string[],
-  witness: LeaseWitness | undefined,
+  witness: LeaseWitness,
   monitor: LoopMonitor | undefined,
   { controllers, controllerSettings: changed, schedulerName, schedulerFile }: LoopSettings,
   log: Log,
@@ -114,7 +115,7 @@ async function campaign(
     userAgent,
     probeAfterSilenceMs,
   });
-  const times = electionTimes(layout.config.timeouts.lease, witness !== undefined);
+  const times = electionTimes(layout.config.timeouts.lease, hasOwnStore(layout.config));
   const task: ControlLoopTask = {
     loop,
     component: replica.name,
@@ -152,7 +153,7 @@ export function startCampaigns(
 ): Promise<Part[]> {
   return Promise.all(
     candidates.map((candidate) => {
-      const witness = member && witnessOf(layout, replica, member);
+      const witness = witnessOf(layout, replica, member);
       const ownLog = log.child({ part: candidate.loop });
       return campaign(candidate, layout, replica, servers, witness, monitors[candidate.loop], settings, ownLog);
     }),

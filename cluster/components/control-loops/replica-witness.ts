@@ -57,14 +57,17 @@ export class ReplicaWitness implements LeaseWitness {
   }
 }
 
-export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMember): ReplicaWitness {
+/** On an external etcd, a replica has no member, and relies on the operating system alone. */
+const noMember: WitnessOptions['member'] = { leader: () => 'etcd', linkTo: () => ({ isUp: false, silentMs: 0 }) };
+
+export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMember | undefined): ReplicaWitness {
   const { lease, election } = layout.config.timeouts;
   const latest = latestLayout(layout);
   return new ReplicaWitness({
     own: replica.name,
     replicas: everyPlace(layout).map(({ name }) => name),
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
-    member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
+    member: member ? { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) } : noMember,
     // we cannot see the processes of another machine, so only missing heartbeats show that a replica there has died
     hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
   });

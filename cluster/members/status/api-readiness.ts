@@ -22,10 +22,12 @@ function agentFor(ca: string): Agent {
   return agent;
 }
 
+export const cannotReadStore = 'not ready, because it cannot read from the store';
+
 /** Summarizes the body of a failed /readyz, which has a line for each check. */
 function summaryOf(body: string): string {
   const failed = [...body.matchAll(/^\[-\](\S+) /gm)].map(([, name]) => name);
-  if (failed.includes('etcd')) return 'not ready, because it cannot read from the store';
+  if (failed.includes('etcd')) return cannotReadStore;
   return failed.length > 0 ? `not ready (failed checks: ${failed.join(', ')})` : body.trim().slice(0, 300);
 }
 

@@ -8,7 +8,8 @@ import type { StalledLoop } from '../../../client/stalled-loop.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { MemberDescription } from '../../../store/etcd/services/describe.ts';
 import { serviceUrlOf } from '../../balancer/names/names-port.ts';
-import { apiReadiness, askTimeoutMs } from './api-readiness.ts';
+import { apiReadiness, askTimeoutMs, cannotReadStore } from './api-readiness.ts';
+import { etcdProblems } from './ask-etcd.ts';
 import { describeMember } from './describe.ts';
 import { fleetNodeState } from '../../processes/fleet.ts';
 import { abandonedLease } from './stalled-loops.ts';
@@ -200,22 +201,27 @@ async function unknownToLeader(layout: Layout, name: string, own: MemberDescript
   };
 }
 
+const restoredAdvice = 'If etcd was restored to older data, run `kuorum down` and `kuorum up`';
+
 export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
   const isOwn = hasOwnStore(layout.config);
   let member: MemberDescription | undefined;
   if (process.state === 'running') {
-    const [description, apiProblem] = await Promise.all([
+    const [description, ofEtcd, apiProblem] = await Promise.all([
       isOwn ? describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error) : undefined,
+      isOwn ? [] : etcdProblems(layout.config, askTimeoutMs),
       apiReadiness(layout, replica.apiPort).catch((error: Error) => `API server: ${error.message}`),
     ]);
+    problems.push(...ofEtcd);
     if (description instanceof Error) problems.push(`store member: ${description.message}`);
     else if (description !== undefined) {
       member = description;
       problems.push(...description.errors.map((error) => withReplicaName(error, description)));
     }
-    if (apiProblem !== undefined) problems.push(apiProblem);
+    const maybeRestored = !isOwn && ofEtcd.length === 0 && apiProblem?.endsWith(cannotReadStore) === true;
+    if (apiProblem !== undefined) problems.push(maybeRestored ? `${apiProblem}. ${restoredAdvice}` : apiProblem);
   }
   const nameOf = (id: string): string => member?.members.find((m) => m.id === id)?.name ?? id;
   const named = (change: LeaderChange): LeaderChange => ({ ...change, leader: nameOf(change.leader) });

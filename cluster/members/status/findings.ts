@@ -2,11 +2,11 @@ import { alarmsIn, isAlarm } from '../../../client/store-alarms.ts';
 import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
-import type { ReplicaStatus } from './cluster-status.ts';
+import type { ClusterStatus, ReplicaStatus } from './cluster-status.ts';
 import { stalledLoops } from './stalled-loops.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
-import type { Layout } from '../../state/layout/layout.ts';
+import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts } from '../../processes/ports.ts';
 import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
 import { ownComponents } from '../../processes/own-components.ts';
@@ -126,6 +126,15 @@ function outageOf(layout: Layout, replicas: readonly ReplicaStatus[]): Finding[]
   return [fault('processes', 'no API server is ready', `kuorum logs ${running.name} --tail 50`)];
 }
 
+/** Warns if another program, such as the real kube-controller-manager, has won the controllers' Lease. */
+function foreignControllers(layout: Layout, { leaders, stalled }: ClusterStatus): Finding[] {
+  const holder = leaders?.['kube-controller-manager'];
+  if (!holder || stalled !== undefined || everyPlace(layout).some(({ name }) => holder.startsWith(`${name}_`)))
+    return [];
+  const text = `"${holder}" holds the controllers' Lease, so Kuorum provisions no volumes and no load balancers`;
+  return [warning('controllers', text, 'Stop that program, or see docs/guides/standard-parts.md')];
+}
+
 function findingsOf({ name, state, problems, damage }: ReplicaStatus): Finding[] {
   if (state === 'running' && damage?.repair) return [fault('data', `${name}: ${damage.cause}`, damage.repair)];
   return problems
@@ -159,7 +168,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     const { replicas } = status;
     for (const { name, why, repair } of await stalledLoops(layout, status))
       findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
-    findings.push(...outageOf(layout, replicas));
+    findings.push(...foreignControllers(layout, status), ...outageOf(layout, replicas));
     for (const { name } of status.nodes.filter(({ state, ready }) => state === 'running' && ready === 'False'))
       findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
     for (const { text, advice } of alarmsIn(replicas.flatMap(({ problems }) => problems)))

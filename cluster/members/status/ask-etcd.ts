@@ -1,0 +1,40 @@
+import { messageOf } from '../../../base/user-error.ts';
+import { callEtcd } from '../../../store/etcd/client/call-etcd.ts';
+import { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
+import { pemTls } from '../../../wire/grpc/tls.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
+import { externalTls } from '../../state/config/external-store.ts';
+
+export const authRefusal = /etcdserver: (user name is empty|permission denied)/;
+
+/** Asks all of `store.endpoints`, and resolves with the first answer. Rejects with an AggregateError if none answers. */
+export async function askEtcd<T>(config: ClusterConfig, ask: (client: GrpcClient) => Promise<T>): Promise<T> {
+  const tls = externalTls(config);
+  const clients: GrpcClient[] = [];
+  const askAt = async (url: string): Promise<T> => {
+    try {
+      const client = new GrpcClient(url, pemTls(tls));
+      clients.push(client);
+      return await ask(client);
+    } catch (error) {
+      throw new Error(`${url}: ${messageOf(error)}`, { cause: error });
+    }
+  };
+  try {
+    return await Promise.any(config.store.endpoints.map(askAt));
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+/** Returns the external etcd's own errors, such as alarms, or why it does not answer. */
+export async function etcdProblems(config: ClusterConfig, timeoutMs: number): Promise<string[]> {
+  type Status = { errors: string[] };
+  try {
+    return (await askEtcd(config, (client) => callEtcd<Status>(client, 'Maintenance/Status', {}, timeoutMs))).errors;
+  } catch (error) {
+    const reasons = (error instanceof AggregateError ? error.errors : [error]).map(messageOf).join('; ');
+    // with authentication, etcd shows its status only to root
+    return authRefusal.test(reasons) ? [] : [`no etcd of store.endpoints answers: ${reasons}`];
+  }
+}
