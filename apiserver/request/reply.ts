@@ -27,7 +27,7 @@ export interface Reply {
   stream(code: number, contentType: string): ReplyStream;
   /** true if the client accepts gzip; a handler that streams its body must compress it itself */
   readonly takesGzip?: boolean;
-  /** true if the body can be sent in parts, because neither compression nor an `observe` callback needs it whole */
+  /** true if the body can be sent in parts, because no `observe` callback needs it whole */
   readonly takesParts?: boolean;
   /** resolves when the client has read the whole response, or has disconnected */
   readonly taken: Promise<void>;

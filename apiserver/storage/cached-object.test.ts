@@ -1,6 +1,9 @@
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { collectGarbage } from '../../base/system/release-memory.ts';
+import { nextTurn } from '../../base/time/slices.ts';
 import { CachedObject } from './cached-object.ts';
+import { largeBytes } from './large-bytes.ts';
 import { encodeForStore } from './stored-json.ts';
 
 const encoder = new TextEncoder();
@@ -53,6 +56,22 @@ void t.test('after pack(), `object` is the same instance if something still refe
   one.pack();
   t.equal(one.object, object);
   t.end();
+});
+
+void t.test('a large object is kept in one form only, whichever form callers ask for first', async (t) => {
+  const object = pod({ spec: { text: 'x'.repeat(largeBytes) } });
+  const entries = [stored(encodeForStore(object)), new CachedObject('a', shown(object), 7, '0')];
+  const held = entries.map((entry) => {
+    const first = entry.object;
+    t.ok(entry.json.length > largeBytes && entry.object === first, 'a caller that holds it gets the same instance');
+    return new WeakRef(first);
+  });
+  await nextTurn();
+  collectGarbage();
+  for (const [i, entry] of entries.entries()) {
+    t.ok(held[i]!.deref() === undefined, 'the decoded object is freed');
+    t.strictSame(entry.object, shown(object));
+  }
 });
 
 void t.test('the error for an undecodable value names its key', (t) => {

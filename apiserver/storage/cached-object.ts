@@ -3,6 +3,7 @@ import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
 import { UnreadableError, type KeyValue } from './etcd-client.ts';
+import { largeBytes } from './large-bytes.ts';
 import { bareJsonOf, readStored, withoutManagedFields, withRevision, type StoredJson } from './stored-json.ts';
 
 const decoder = new TextDecoder();
@@ -97,7 +98,11 @@ export class CachedObject {
   }
 
   get object(): KubeObject {
-    return (this.#object ??= this.#packed?.deref() ?? parseObject(this.json));
+    if (this.#object !== undefined) return this.#object;
+    const object = this.#packed?.deref() ?? parseObject(this.json);
+    this.#object = object;
+    this.#maybeRelease();
+    return object;
   }
 
   /**
@@ -106,6 +111,15 @@ export class CachedObject {
    */
   pack(): void {
     this.#frames = undefined;
+    this.#release();
+  }
+
+  /** A large object is never kept in both forms, or a store within its quota could fill the heap. */
+  #maybeRelease(): void {
+    if (this.bareJson.length >= largeBytes) this.#release();
+  }
+
+  #release(): void {
     if (this.#object === undefined || this.#bareJson === undefined) return;
     if (this.#type === this.#object) {
       const { kind, apiVersion } = this.#object;
@@ -117,7 +131,10 @@ export class CachedObject {
 
   /** JSON without kind and apiVersion, for items of lists. */
   get bareJson(): string {
-    return (this.#bareJson ??= bareJsonOf(this.object));
+    if (this.#bareJson !== undefined) return this.#bareJson;
+    this.#bareJson = bareJsonOf(this.object);
+    this.#maybeRelease();
+    return this.#bareJson;
   }
 
   get json(): string {

@@ -59,7 +59,8 @@ export class EventRing {
   push(event: CacheEvent): void {
     this.#events.push(event);
     this.#bytes += event.current.storedBytes;
-    while (this.#events.length - this.#head > this.capacity || this.#bytes > this.#bytesMax) this.#forgetOldest();
+    while (this.#events.length - this.#head > this.capacity || this.#bytes > this.#bytesMax)
+      this.#forgetOldest().current.pack(); // large objects leave the ring before they are `unpackedEvents` behind
     const behind = this.#events.at(-1 - unpackedEvents);
     behind?.previous?.pack();
     behind?.current.pack();
@@ -85,13 +86,14 @@ export class EventRing {
     }
   }
 
-  #forgetOldest(): void {
+  #forgetOldest(): CacheEvent {
     const oldest = this.#events[this.#head] as CacheEvent;
     this.#completeAfter = oldest.revision;
     this.#bytes -= oldest.current.storedBytes;
     // free the event now; its slot in the array is removed later, in a batch
     this.#events[this.#head] = undefined;
     this.#head++;
+    return oldest;
   }
 
   /** Returns events after `revision`; undefined if some of them are gone. */

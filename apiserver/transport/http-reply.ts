@@ -48,7 +48,7 @@ export class HttpReply implements Reply, OpenAnswer {
   }
 
   get takesParts(): boolean {
-    return !this.#options.takesGzip && this.#observers === undefined;
+    return this.#observers === undefined;
   }
 
   get timeoutMs(): number {
@@ -105,7 +105,7 @@ export class HttpReply implements Reply, OpenAnswer {
   send(code: number, contentType: string, body: string | Uint8Array | readonly Uint8Array[]): void {
     if (typeof body === 'string') this.#send(code, contentType, Buffer.from(body));
     else if (body instanceof Uint8Array) this.#send(code, contentType, body);
-    else if (this.takesParts) this.#sendParts(code, contentType, body);
+    else if (this.takesParts && !this.takesGzip) this.#sendParts(code, contentType, body);
     else this.#send(code, contentType, Buffer.concat(body));
   }
 

@@ -10,6 +10,8 @@ interface LogLine {
 }
 
 const errorLevel = 50;
+const fullHeap =
+  'it reached the heap limit of Node.js. To raise the limit, start it with NODE_OPTIONS=--max-old-space-size=8192 (in MiB)';
 
 /** Returns the message, with the first line of the error if that adds information. */
 function summaryOf({ msg = '', error = '' }: LogLine): string {
@@ -25,6 +27,7 @@ export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;
   for (const line of lines.toReversed()) {
     if (line.startsWith('kuorum: ')) return line.slice('kuorum: '.length);
+    if (/^FATAL ERROR: .*JavaScript heap out of memory/.test(line)) return fullHeap;
     const entry: LogLine | undefined = objectIn(line);
     if (entry === undefined) continue;
     if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)

@@ -19,8 +19,8 @@ import type { Form } from '../negotiation.ts';
 import { inRequestedVersion } from '../../objects/stored-version.ts';
 
 /**
- * Lists above this size are streamed while they are encoded. Buffering all their parts would trigger several full
- * garbage collections.
+ * Lists above this size are streamed while they are encoded, without compression. Buffering all their parts would
+ * take several times their size in memory.
  */
 const wholeBytesMax = 32 * 1024 * 1024;
 /** the limit of bytes buffered for a client */
@@ -96,20 +96,21 @@ async function streamJson(ctx: RequestContext, list: object, parts: AsyncIterabl
 const isLong = (items: readonly CachedObject[]): boolean =>
   items.reduce((sum, { storedBytes }) => sum + storedBytes, 0) > wholeBytesMax;
 
-/** `items` are the stored objects, and `shown` the objects in the client's version. */
+/** `shownOf` returns an item as the client sees it. It is called for one item at a time, to save memory. */
 async function sendProtobuf(
   ctx: RequestContext,
   list: KubeObject,
   items: readonly CachedObject[],
-  shown: readonly KubeObject[],
+  shownOf: (item: CachedObject) => KubeObject,
   form: Form,
 ): Promise<void> {
   const gvk = { ...parseGroupVersion(list.apiVersion ?? ''), kind: list.kind ?? '' };
   const slices = new Slices();
   const parts = [encodeMessage(list, gvk)];
-  for (const [i, item] of shown.entries()) {
-    const isLarge = form.as === 'object' && (items[i]?.storedBytes ?? 0) >= largeBytes;
-    parts.push(isLarge ? await encodeLarge(JSON.stringify(item), form, gvk) : encodeListItem(item, gvk));
+  for (const item of items) {
+    const shown = shownOf(item);
+    const isLarge = form.as === 'object' && item.storedBytes >= largeBytes;
+    parts.push(isLarge ? await encodeLarge(JSON.stringify(shown), form, gvk) : encodeListItem(shown, gvk));
     if (slices.isOver) await slices.next();
   }
   ctx.reply.send(200, protobufMediaType, envelopeOf(parts, gvk));
@@ -154,13 +155,13 @@ export async function sendList(
     } else sendJson(ctx, head, await itemsJson(entry, result.items, form.slim));
     return;
   }
-  const items = result.items.map((item) => {
+  const shownOf = (item: CachedObject): KubeObject => {
     const object = objectOf(item);
     if (isPartial) return partialOf(object);
     if (entry.custom !== undefined) return object;
     const { kind: _, apiVersion: __, ...rest } = object;
     return rest;
-  });
-  if (form.mediaType === protobufMediaType) await sendProtobuf(ctx, head, result.items, items, form);
-  else sendAny(ctx, 200, { ...head, items }, form);
+  };
+  if (form.mediaType === protobufMediaType) await sendProtobuf(ctx, head, result.items, shownOf, form);
+  else sendAny(ctx, 200, { ...head, items: result.items.map(shownOf) }, form);
 }
