@@ -106,7 +106,7 @@ timeouts:
   # Time until another replica takes over the scheduler and the controllers of one that hangs. It replaces one whose
   # process has ended after about a second.
   lease: 5s
-  # Time until a node that does not report is marked as not ready.
+  # Time until a node that does not report is marked as not ready. Below 40s, nodes report more often.
   nodeGracePeriod: 40s
 
 store:

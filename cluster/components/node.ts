@@ -111,6 +111,8 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },
     settings,
+    // four renewals in a grace period, as with Kubernetes' defaults
+    leaseMs: Math.min(10_000, layout.config.timeouts.nodeGracePeriod / 4),
     statusUpdateMs: settings.nodeStatusUpdateFrequency,
     allowedUnsafeSysctls: settings.allowedUnsafeSysctls,
     waitsForCloud: layout.config.cloud !== 'local',

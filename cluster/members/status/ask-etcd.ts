@@ -7,7 +7,7 @@ import { externalTls } from '../../state/config/external-store.ts';
 
 export const authRefusal = /etcdserver: (user name is empty|permission denied)/;
 
-/** Asks all of `store.endpoints`, and resolves with the first answer. Rejects with an AggregateError if none answers. */
+/** Asks all of `store.endpoints`, and returns the first answer. Rejects with an AggregateError if none answers. */
 export async function askEtcd<T>(config: ClusterConfig, ask: (client: GrpcClient) => Promise<T>): Promise<T> {
   const tls = externalTls(config);
   const clients: GrpcClient[] = [];

@@ -10,7 +10,7 @@ import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts } from '../../processes/ports.ts';
 import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
 import { ownComponents } from '../../processes/own-components.ts';
-import { everyComponent, stateOf, stopReasonOf } from '../../processes/processes.ts';
+import { buildOf, everyComponent, runningComponents, stateOf, stopReasonOf } from '../../processes/processes.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
@@ -135,6 +135,14 @@ function foreignControllers(layout: Layout, { leaders, stalled }: ClusterStatus)
   return [warning('controllers', text, 'Stop that program, or see docs/guides/standard-parts.md')];
 }
 
+/** Warns if the components run different builds, as after an interrupted upgrade. */
+function mixedBuilds(layout: Layout): Finding[] {
+  const builds = new Set(runningComponents(layout).map((name) => buildOf(layout, name)));
+  return builds.size > 1
+    ? [warning('processes', 'the components run different builds of Kuorum', 'kuorum upgrade')]
+    : [];
+}
+
 function findingsOf({ name, state, problems, damage }: ReplicaStatus): Finding[] {
   if (state === 'running' && damage?.repair) return [fault('data', `${name}: ${damage.cause}`, damage.repair)];
   return problems
@@ -150,6 +158,9 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const roles = replicaRoles(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   const isStarted = states.some(({ state }) => state !== 'stopped');
+  // without a majority, `start` waits for the other replicas
+  const needsUp = layout.replicas.length > 1 && missingMajority(layout) !== undefined;
+  const startOf = (name: string): string => (needsUp ? 'kuorum up' : `kuorum start ${name}`);
   for (const { component, state } of states) {
     const name = plainName(component);
     // clients reach the API only through the balancer
@@ -159,7 +170,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
     // a replica or node that has left the cluster may still have a run file
     if (reason === undefined || !ownComponents(layout).includes(component)) continue;
-    const start = damageOf(layout, component)?.repair ?? `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
+    const start = damageOf(layout, component)?.repair ?? (isRemoved ? `kuorum member add ${name}` : startOf(name));
     if (reason.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
     else if (isStarted) findings.push(halted('processes', `${name} is not running: ${reason}`, start));
   }
@@ -168,7 +179,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     const { replicas } = status;
     for (const { name, why, repair } of await stalledLoops(layout, status))
       findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
-    findings.push(...foreignControllers(layout, status), ...outageOf(layout, replicas));
+    findings.push(...mixedBuilds(layout), ...foreignControllers(layout, status), ...outageOf(layout, replicas));
     for (const { name } of status.nodes.filter(({ state, ready }) => state === 'running' && ready === 'False'))
       findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
     for (const { text, advice } of alarmsIn(replicas.flatMap(({ problems }) => problems)))
