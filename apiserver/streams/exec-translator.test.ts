@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import { Duplex } from 'node:stream';
 import t from 'tap';
+import { nextTurn } from '../../base/time/slices.ts';
 import { ExecTranslator } from './exec-translator.ts';
 
 void t.test('an exec fails if the connection to the node ends before the status', async (t) => {
@@ -41,3 +42,26 @@ void t.test('an exec that has ended discards the client’s input, so that it se
   client.emit('message', input);
   t.notOk(isPaused);
 });
+
+void t.test(
+  'after the client has closed, the connection to the node stays until the node has read the input',
+  async (t) => {
+    const client = Object.assign(new EventEmitter(), { OPEN: 1, resume() {}, close() {} });
+    const written: Buffer[] = [];
+    const node = new Duplex({
+      read() {},
+      write(chunk, _encoding, done) {
+        written.push(chunk);
+        done();
+      },
+    });
+    new ExecTranslator(client as never, node, Buffer.alloc(0), { stdin: true } as never).start();
+    client.emit('message', Buffer.from('\0input'));
+    client.emit('close', 1000);
+    await nextTurn();
+    t.ok(!node.destroyed && !node.writableEnded);
+    node.push(written.at(-1)); // the node answers a ping with the same frame
+    await nextTurn();
+    t.ok(node.destroyed);
+  },
+);

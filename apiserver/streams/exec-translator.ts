@@ -1,5 +1,7 @@
 import type { Duplex } from 'node:stream';
+import { startTimer } from '../../base/clock.ts';
 import { ChannelSocket, channel } from '../../base/http/channel-socket.ts';
+import { lastBytesMs } from '../../base/http/http-limits.ts';
 import { SpdyClient, type SpdyStream } from './spdy-client.ts';
 import type { StreamOptions } from './stream-options.ts';
 import type { WebSocket } from 'ws';
@@ -8,6 +10,8 @@ import type { WebSocket } from 'ws';
 const waitingBytesMax = 1024 * 1024;
 /** the size limit of the Status on the error channel. A normal Status is far smaller; excess bytes are dropped */
 const errorBytesMax = 64 * 1024;
+/** the close code of a WebSocket that ended without a close frame */
+const brokenConnection = 1006;
 
 interface Output {
   readonly name: string;
@@ -38,7 +42,15 @@ export class ExecTranslator {
     upstream.on('error', () => client.terminate());
     upstream.on('drain', () => client.resume());
     client.on('error', () => upstream.destroy());
-    client.once('close', () => upstream.destroy());
+    client.once('close', (code) => this.#clientClosed(code));
+  }
+
+  #clientClosed(code: number): void {
+    const close = (): void => void this.#upstream.destroy();
+    if (code === brokenConnection || this.#upstream.destroyed) return close();
+    // the node has yet to read the client's last input
+    this.#upstream.once('close', startTimer(lastBytesMs, close, false)).resume();
+    this.#spdy.closeWhenRead();
   }
 
   /** Opens the streams that the client asked for. From then on, each side gets the other side's data. */

@@ -18,6 +18,7 @@ import {
   headerBlock,
   type SpdyFrame,
   SpdyFrameReader,
+  uint32s,
 } from '../../base/http/spdy-frames.ts';
 
 export interface SpdyStream {
@@ -33,10 +34,14 @@ export interface SpdyStreamHandlers {
   end(): void;
 }
 
+/** A client's pings have odd ids. */
+const lastPingId = uint32s(1);
+
 export class SpdyClient {
   readonly #socket: Duplex;
   readonly #streams = new Map<number, SpdyStreamHandlers>();
   #nextId = 1;
+  #isClosing = false;
   readonly #reader = new SpdyFrameReader();
 
   constructor(socket: Duplex, head: Buffer) {
@@ -61,6 +66,15 @@ export class SpdyClient {
     };
   }
 
+  /**
+   * Closes the connection once the peer has read all frames, which its answer to a ping shows. A peer that saw the
+   * close first would drop the frames that it has not handled yet.
+   */
+  closeWhenRead(): void {
+    this.#socket.write(controlFrame(frameType.ping, lastPingId));
+    this.#isClosing = true;
+  }
+
   #receive(chunk: Buffer): void {
     if (this.#socket.destroyed) return;
     try {
@@ -77,7 +91,8 @@ export class SpdyClient {
       return;
     }
     const kind = word & 0xffff;
-    if (kind === frameType.ping) this.#answerPing(payload);
+    if (kind === frameType.ping && this.#isClosing && payload.equals(lastPingId)) this.#socket.destroy();
+    else if (kind === frameType.ping) this.#answerPing(payload);
     else if (kind === frameType.rstStream && payload.length >= 4) this.#ended(payload.readUInt32BE(0));
     else if (kind === frameType.goAway) this.#socket.end();
     // SYN_REPLY and HEADERS may end a stream as well

@@ -4,6 +4,8 @@ import type { WebSocket } from 'ws';
 export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 
 const digitZero = 48;
+/** Kubernetes copies streams through buffers of this size, and some clients refuse messages above 64 KiB. */
+const dataBytesMax = 32 * 1024;
 
 /**
  * The channels of `channel.k8s.io` on a WebSocket. In `base64.channel.k8s.io` messages are text: a digit, then base64.
@@ -25,7 +27,7 @@ export class ChannelSocket {
   }
 
   get waitingBytes(): number {
-    return this.#socket.bufferedAmount;
+    return this.#socket.readyState === this.#socket.OPEN ? this.#socket.bufferedAmount : 0;
   }
 
   /** `sent` is called once the data is written */
@@ -34,10 +36,16 @@ export class ChannelSocket {
       sent();
       return;
     }
-    const message = this.#isText
+    let at = 0;
+    for (; at + dataBytesMax < data.length; at += dataBytesMax)
+      this.#socket.send(this.#messageOf(number, data.subarray(at, at + dataBytesMax)));
+    this.#socket.send(this.#messageOf(number, data.subarray(at)), () => sent());
+  }
+
+  #messageOf(number: number, data: Uint8Array): string | Buffer {
+    return this.#isText
       ? `${String.fromCharCode(digitZero + number)}${Buffer.from(data).toString('base64')}`
       : Buffer.concat([Buffer.from([number]), data]);
-    this.#socket.send(message, () => sent());
   }
 
   close(): void {

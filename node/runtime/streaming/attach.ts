@@ -1,11 +1,10 @@
 import { constants, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { OutputListener, SupervisedProcess } from '../container/supervised-process.ts';
-import { followSizes } from './remote-command.ts';
+import { followSizes, passInput } from './remote-command.ts';
 import type { CommandStreams } from './remote-command.ts';
 import type { Duplex } from 'node:stream';
 
@@ -57,9 +56,9 @@ export async function joinAttach(
   if (stdin !== undefined && hasInput) {
     const fd = openSync(join(folder, 'in'), constants.O_WRONLY | constants.O_NONBLOCK);
     const input = new Socket({ fd, readable: false, writable: true });
-    void pipeline(stdin, input)
-      .catch(() => {}) // the container may end first
-      .then(() => (inputEndsOnce ? process.endInput() : leave()));
+    input.on('error', () => {}); // the container may end first
+    input.once('close', inputEndsOnce ? () => void process.endInput() : leave);
+    passInput(stdin, input);
   }
   if (resize !== undefined) void followSizes(resize, (size) => process.resize(size)).catch(() => {});
   try {

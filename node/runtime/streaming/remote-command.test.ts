@@ -1,6 +1,8 @@
 import { once } from 'node:events';
-import { PassThrough, Readable } from 'node:stream';
+import { PassThrough, Readable, Writable } from 'node:stream';
 import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
+import { nextTurn } from '../../../base/time/slices.ts';
 import { joinAttach } from './attach.ts';
 import { endCommand, followSizes, joinExec } from './remote-command.ts';
 
@@ -19,16 +21,74 @@ void t.test('followSizes refuses a size that is not a number', async (t) => {
   );
 });
 
-void t.test('exec and attach end if the client has disconnected before they begin', async (t) => {
+void t.test('exec with a terminal and attach end if the client has disconnected before they begin', async (t) => {
   const error = new PassThrough().destroy();
   await once(error, 'close');
   let kill = (): void => {};
   const exitCode = new Promise((resolve) => (kill = () => resolve(137)));
   const process = { exitCode, kill, stdout: Readable.from([]), stderr: Readable.from([]) };
-  t.equal(await joinExec(process as never, { error }), 137);
+  t.equal(await joinExec(process as never, { error, resize: new PassThrough() }), 137);
   const listeners = new Set();
   await joinAttach({ listeners, ended: new Promise(() => {}) } as never, { error }, {} as never);
   t.equal(listeners.size, 0);
+});
+
+/** Returns a process without a terminal, which ends when the test calls `end`, or when it is killed. */
+function fakeProcess(stdin?: Writable) {
+  const stdout = new PassThrough();
+  let exit = (_code: number): void => {};
+  const exitCode = new Promise((resolve) => (exit = resolve));
+  const end = (code: number): void => {
+    stdout.end();
+    exit(code);
+  };
+  return { stdin, stdout, stderr: Readable.from([]), exitCode, end, kill: () => end(137), readsInput: async () => {} };
+}
+
+void t.test('a command gets all input that its client has sent, whenever the client disconnects', async (t) => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 200; round++) {
+    const client = { error: new PassThrough(), stdin: new PassThrough(), stdout: new PassThrough() };
+    const got: Buffer[] = [];
+    const process = fakeProcess(
+      new Writable({
+        write(chunk, _, done) {
+          got.push(chunk);
+          setImmediate(done);
+        },
+      }),
+    );
+    process.stdin?.once('finish', () => process.end(0));
+    const sent = Array.from({ length: random.below(8) }, (_, i) => Buffer.alloc(1 + random.below(90_000), i));
+    const steps = [
+      ...sent.map((chunk) => () => client.stdin.push(chunk)),
+      () => Object.values(client).forEach((stream) => stream.destroy()),
+    ];
+    let joined: Promise<number> | undefined;
+    steps.splice(random.below(steps.length + 1), 0, () => void (joined = joinExec(process as never, client)));
+    for (const step of steps) {
+      step();
+      if (random.below(2) === 0) await nextTurn();
+    }
+    if ((await joined) !== 0 || !Buffer.concat(got).equals(Buffer.concat(sent))) return t.fail(`round ${round}`);
+  }
+  return t.pass('no input is lost, and no command is killed');
+});
+
+void t.test('a command without a client is killed once it has printed more than 1 MiB', async (t) => {
+  for (const [bytes, code] of [
+    [1024 * 1024, 0],
+    [1024 * 1024 + 1, 137],
+  ] as const) {
+    const process = fakeProcess();
+    const stdout = new PassThrough();
+    const joined = joinExec(process as never, { error: new PassThrough(), stdout });
+    await once(stdout.destroy(), 'close');
+    process.stdout.write(Buffer.alloc(bytes));
+    await nextTurn();
+    process.end(0);
+    t.equal(await joined, code);
+  }
 });
 
 void t.test('endCommand discards unread input', async (t) => {

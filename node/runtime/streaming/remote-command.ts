@@ -1,5 +1,5 @@
 import type { Duplex, Readable, Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished } from 'node:stream/promises';
 import { decodeShape } from '../../../base/json-shape.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ExecProcess } from '../container/exec-process.ts';
@@ -14,6 +14,8 @@ export interface CommandStreams {
 }
 
 const resizeBytesMax = 1024;
+/** How much a process may print after its client has disconnected. */
+const discardedBytesMax = 1024 * 1024;
 
 /** Calls `resize` with each `{"Width":80,"Height":24}` of the stream. Rejects on invalid input. */
 export async function followSizes(stream: Readable, resize: (size: TerminalSize) => Promise<void>): Promise<void> {
@@ -67,33 +69,58 @@ export async function endCommand({ error, stdin, stdout, stderr }: CommandStream
   await ended(error);
 }
 
-/** Connects a process with a client until the process ends. If the client disconnects first, the process is killed. */
+/** Copies a client's input and ends `to`. That includes the input that is still unread when the client disconnects. */
+export function passInput(from: Readable, to: Writable): void {
+  const passRest = (): void => {
+    from.unpipe(to);
+    if (!to.writable) return;
+    for (let chunk: unknown = from.read(); chunk !== null; chunk = from.read()) to.write(chunk);
+    to.end();
+  };
+  // discard further input, because unread data would block the connection
+  to.once('close', () => from.unpipe(to).resume());
+  if (from.destroyed) passRest();
+  else from.once('close', passRest).pipe(to);
+}
+
+/** Copies a process' output until it ends. Without a client, discards it, and calls `onTooMuch` above the limit. */
+async function passOutput(from: Readable, to: Writable | undefined, onTooMuch: () => void): Promise<void> {
+  let discardedBytes = 0;
+  const discard = (): void => {
+    from.unpipe(to);
+    from.resume().on('data', ({ length }: Buffer) => {
+      discardedBytes += length;
+      if (discardedBytes > discardedBytesMax && discardedBytes - length <= discardedBytesMax) onTooMuch();
+    });
+  };
+  if (to === undefined) from.resume();
+  else if (to.destroyed) discard();
+  else from.pipe(to.once('close', discard), { end: false });
+  await finished(from).catch(() => {}); // the exit code is the result
+}
+
+/**
+ * Connects a process with a client until the process ends. As in Kubernetes, the process outlives its client: uploads
+ * send their input and disconnect at once. It is then killed only if it has a terminal, or keeps printing.
+ */
 export async function joinExec(process: ExecProcess, streams: CommandStreams): Promise<number> {
   const { error, stdin, stdout, stderr, resize } = streams;
-  const leave = (): void => void process.kill();
-  if (error.destroyed) leave();
-  else error.once('close', leave);
-  // ignore stream errors: either side may close first, and the exit code is the result
-  const ignore = (): void => {};
-  const joined = (from: Readable, to: Writable | undefined): Promise<void> => {
-    if (to !== undefined) return pipeline(from, to, { end: false }).catch(ignore);
-    from.resume();
-    return Promise.resolve();
-  };
-  const passInput = async (from: Readable, to: Writable): Promise<void> => {
-    await process.readsInput();
-    await pipeline(from, to);
-  };
-  if (stdin !== undefined && process.stdin !== undefined) void passInput(stdin, process.stdin).catch(ignore);
-  if (resize !== undefined) void followSizes(resize, (size) => process.resize(size)).catch(ignore);
+  const kill = (): void => void process.kill();
+  if (resize !== undefined) {
+    if (error.destroyed) kill();
+    else error.once('close', kill);
+    void followSizes(resize, (size) => process.resize(size)).catch(() => {}); // a bad size must not end the command
+  }
+  const input = process.stdin;
+  if (stdin !== undefined && input !== undefined) void process.readsInput().then(() => passInput(stdin, input));
   try {
     const [code] = await Promise.all([
       process.exitCode,
-      joined(process.stdout, stdout),
-      joined(process.stderr, stderr),
+      passOutput(process.stdout, stdout, kill),
+      passOutput(process.stderr, stderr, kill),
     ]);
     return code;
   } finally {
-    error.off('close', leave);
+    error.off('close', kill);
   }
 }
