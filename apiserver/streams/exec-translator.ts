@@ -12,6 +12,8 @@ const waitingBytesMax = 1024 * 1024;
 const errorBytesMax = 64 * 1024;
 /** the close code of a WebSocket that ended without a close frame */
 const brokenConnection = 1006;
+/** how long the node may then take to read the input */
+const afterBreakMs = 5000;
 
 interface Output {
   readonly name: string;
@@ -47,9 +49,10 @@ export class ExecTranslator {
 
   #clientClosed(code: number): void {
     const close = (): void => void this.#upstream.destroy();
-    if (code === brokenConnection || this.#upstream.destroyed) return close();
+    if (this.#upstream.destroyed) return;
     // the node has yet to read the client's last input
-    this.#upstream.once('close', startTimer(lastBytesMs, close, false)).resume();
+    const timeoutMs = code === brokenConnection ? afterBreakMs : lastBytesMs;
+    this.#upstream.once('close', startTimer(timeoutMs, close, false)).resume();
     this.#spdy.closeWhenRead();
   }
 

@@ -3,6 +3,7 @@ import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../base/message-of.ts';
 import { startTimeout } from '../../../base/time/timeout.ts';
 import { NetworkDialer } from '../pod/network-dialer.ts';
+import { passInput } from './remote-command.ts';
 import { serveSpdy } from './spdy-server.ts';
 import type { SpdyStream } from './spdy-server.ts';
 
@@ -10,7 +11,8 @@ const loopback = ['127.0.0.1', '::1'];
 
 /**
  * How long the server in the pod may keep answering after kubectl half-closes the stream (containerd allows 1 s). We
- * need a limit, because kubectl sends nothing but a half-close even if its local client is completely gone.
+ * need a limit, because kubectl sends nothing but a half-close even if its local client is completely gone. After a
+ * client disconnects, the server has the same time to read the last input.
  */
 const lastAnswerMs = 5000;
 
@@ -25,17 +27,20 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
   try {
     const socket = await dialer.dial(port, ...loopback);
     socket.on('error', () => {}); // 'close' follows
-    data.once('close', () => socket.destroy());
-    socket.once('finish', () =>
-      socket.once(
+    const closeSoon = (): void =>
+      void socket.once(
         'close',
         startTimeout(lastAnswerMs, () => socket.destroy()),
-      ),
-    );
-    // discard further input, because unread data would block the client's other forwarded connections
-    socket.once('close', () => data.unpipe(socket).resume());
-    if (data.destroyed) socket.destroy();
-    data.pipe(socket).pipe(data, { end: false });
+      );
+    const leave = (): void => {
+      if (socket.destroyed) return;
+      socket.unpipe(data).resume();
+      closeSoon();
+    };
+    socket.once('finish', closeSoon).pipe(data, { end: false });
+    if (data.destroyed) leave();
+    else data.once('close', leave);
+    passInput(data, socket);
     await finished(socket, { writable: false }).catch(() => {});
   } catch (problem) {
     data.resume();

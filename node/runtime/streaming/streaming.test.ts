@@ -195,6 +195,25 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     t.match(heard[2], /^..HTTP.*staff:x:50:app/s);
   });
 
+  await t.test('port-forward delivers the input of a client that closes at once', async (t) => {
+    const listen = 'nc -l -p 7000 -e sh -c "cat > /dev/shm/got" < /dev/null > /dev/null 2>&1 &';
+    const run = async (line: string): Promise<string> =>
+      String(
+        Buffer.from((await node.client.call('ExecSync', { containerId, cmd: ['sh', '-c', line], timeout: 60 })).stdout),
+      );
+    await run(listen);
+    await eventually('the server listens', async () =>
+      (await run('cat /proc/net/tcp /proc/net/tcp6')).includes(':1B58 '),
+    );
+    const { url } = await node.client.call('PortForward', { podSandboxId, port: [7000] });
+    const socket = new WebSocket(url, command);
+    await once(socket, 'open');
+    socket.send(Buffer.from('\0last words'));
+    socket.close();
+    await eventually('the input arrives', async () => (await run('cat /dev/shm/got')) === 'last words');
+    t.pass();
+  });
+
   await t.test('without stdinOnce, attach ends as soon as the client closes its input', async () => {
     const other = await startContainer(
       node.client,
