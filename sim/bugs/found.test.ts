@@ -6,7 +6,8 @@ import { huntBug } from './hunt-bug.ts';
 const quick: Readonly<Record<string, RegExp>> = {
   'ack-before-fsync': /invariant/,
   'pre-vote-binds': /invariant: one vote a term/,
-  'tombstone-not-stored': /member-failed|check/,
+  // liveness fails if a member refuses its data at a start after the faults
+  'tombstone-not-stored': /member-failed|check|liveness/,
   'repeated-under-a-new-number': /Linearizable/,
   'revision-split': /Atomic/,
 };
