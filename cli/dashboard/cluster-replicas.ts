@@ -70,7 +70,11 @@ export function replicasOf(
       const other = status.machines?.find(
         ({ state, replicas }) => state !== 'this machine' && replicas.includes(replica.name),
       );
-      return { ...viewOf(replica, newest, isCutOff(replica.name)), ...(other && { machine: other.name }) };
+      return {
+        ...viewOf(replica, newest, isCutOff(replica.name)),
+        ...(other && { machine: other.name }),
+        ...(status.externalStore && { hasNoMember: true }),
+      };
     }),
     halted: haltedOf(status),
     elections: electionsOf(status),

@@ -1,6 +1,5 @@
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
@@ -8,14 +7,12 @@ import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
-import { askEtcd, authRefusal } from '../members/status/ask-etcd.ts';
+import { askEtcd, authRefusal, hasClusterKey } from '../members/status/ask-etcd.ts';
 import { runningComponents } from '../processes/processes.ts';
 import { foundersOfLeftData } from './left-data.ts';
 
 const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
-/** Every cluster writes this key at its first start, so it shows whether an etcd holds a cluster's data. */
-const firstKey = '/registry/namespaces/kube-system';
 const authAdvice =
   'This etcd has authentication enabled, and Kuorum logs in only with a client certificate. Start etcd with --client-cert-auth, ' +
   `and set store.certFile and store.keyFile to a certificate whose common name is an etcd user who may read and write below /registry/. See ${guide}`;
@@ -40,12 +37,9 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
 
 /** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, and for kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
-  const request = { key: Buffer.from(firstKey), countOnly: true };
   try {
     const answer = await askEtcd(config, async (client) =>
-      (await isKine(client, askTimeoutMs / 2))
-        ? 'kine'
-        : (await callEtcd<{ count: number }>(client, 'KV/Range', request, askTimeoutMs)).count > 0,
+      (await isKine(client, askTimeoutMs / 2)) ? 'kine' : hasClusterKey(client, askTimeoutMs),
     );
     if (answer === 'kine') throw new UserError(`store.endpoints: ${kineRefusal}`);
     return answer;

@@ -35,6 +35,15 @@ void t.test('a stopped replica is reported as a problem, with its effect on the 
   t.end();
 });
 
+void t.test('on an external etcd, one healthy replica is enough to write', async (t) => {
+  const whyOf = (...healths: string[]) =>
+    replicaProblems(healths.map((health) => ({ ...replica('a', health), term: null, hasNoMember: true })))[0]?.cause
+      .why;
+  t.match(whyOf('paused', 'healthy', 'healthy'), /keeps running without it/);
+  t.match(whyOf('paused', 'paused', 'healthy'), /If one more replica fails/);
+  t.match(whyOf('paused', 'paused', 'paused'), /cannot write until/);
+});
+
 void t.test('a halted node is a problem, unless it has no Node object or the API already shows it', (t) => {
   const record = {
     named: (link: Omit<ObjectLink, 'uid'>) =>

@@ -11,6 +11,8 @@ export interface ReplicaView {
   readonly storeBytes: number | null;
   /** true if the replica gets no messages from the other replicas */
   readonly isCutOff: boolean;
+  /** set if the cluster runs on an external etcd, where one replica is enough */
+  readonly hasNoMember?: true;
   /** set if it is on another machine */
   readonly machine?: string | undefined;
   /** why the replica is not running, or the problems that it reports */
@@ -52,6 +54,8 @@ export interface ReplicasView {
 
 /** Returns how many more replicas may fail without stopping writes; negative if the majority is already lost. */
 export function failuresLeft(replicas: readonly ReplicaView[]): number {
+  if (replicas.some(({ hasNoMember }) => hasNoMember))
+    return replicas.filter(({ health }) => health === 'healthy').length - 1;
   const majority = Math.floor(replicas.length / 2) + 1;
   return replicas.filter(({ term, isCutOff }) => term !== null && !isCutOff).length - majority;
 }

@@ -27,14 +27,32 @@ export async function askEtcd<T>(config: ClusterConfig, ask: (client: GrpcClient
   }
 }
 
-/** Returns the external etcd's own errors, such as alarms, or why it does not answer. */
+/** Every cluster writes this key at its first start. */
+const firstKey = '/registry/namespaces/kube-system';
+
+export async function hasClusterKey(client: GrpcClient, timeoutMs: number): Promise<boolean> {
+  const request = { key: Buffer.from(firstKey), countOnly: true };
+  return (await callEtcd<{ count: number }>(client, 'KV/Range', request, timeoutMs)).count > 0;
+}
+
+/** Returns the external etcd's own errors, such as alarms, or why it cannot be read. */
 export async function etcdProblems(config: ClusterConfig, timeoutMs: number): Promise<string[]> {
-  type Status = { errors: string[] };
   try {
-    return (await askEtcd(config, (client) => callEtcd<Status>(client, 'Maintenance/Status', {}, timeoutMs))).errors;
+    return await askEtcd(config, async (client) => {
+      const status = callEtcd<{ errors: string[] }>(client, 'Maintenance/Status', {}, timeoutMs);
+      // with authentication, etcd shows its status only to root
+      const errors = status.then(
+        (answer) => answer.errors,
+        () => [],
+      );
+      await hasClusterKey(client, timeoutMs);
+      return errors;
+    });
   } catch (error) {
     const reasons = (error instanceof AggregateError ? error.errors : [error]).map(messageOf).join('; ');
-    // with authentication, etcd shows its status only to root
-    return authRefusal.test(reasons) ? [] : [`no etcd of store.endpoints answers: ${reasons}`];
+    const what = authRefusal.test(reasons)
+      ? 'the etcd of store.endpoints refuses access'
+      : 'no etcd of store.endpoints answers';
+    return [`${what}: ${reasons}`];
   }
 }
