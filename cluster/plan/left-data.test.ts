@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
@@ -38,6 +38,13 @@ void t.test(
     await t.rejects(foundersOfLeftData({ ...config, port, replicas: 3 }), /add the earlier --name/);
   },
 );
+
+void t.test('without cluster.json, replicas that have yet to join count as well', async (t) => {
+  const dataDir = t.testdir({ 'replica-1': { raft: {} } });
+  writeFileSync(join(dataDir, 'membership.json'), '{"replica-2":"joins","replica-3":"joins"}');
+  await t.rejects(foundersOfLeftData({ ...defaults, dataDir, replicas: 1 }), /--replicas 3 /);
+  await t.resolves(foundersOfLeftData({ ...defaults, dataDir, replicas: 3 }));
+});
 
 void t.test("a member's data gives the number of founders, whatever size the cluster has now", async (t) => {
   const sizes = [1, 2, 3, 4, 5, 6, 7];

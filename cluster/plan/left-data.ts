@@ -6,6 +6,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { tableFileOf } from '../state/config/machine-table.ts';
 import { type ReplicaPlace, everyPlace, layoutOf } from '../state/layout/layout.ts';
+import { replicaRoles } from '../members/replica-roles.ts';
 import { hasLog } from '../members/lost-replicas.ts';
 
 const namesOf = (replicas: readonly ReplicaPlace[]): string => replicas.map(({ name }) => name).join(', ');
@@ -38,7 +39,10 @@ export async function foundersOfLeftData(config: ClusterConfig): Promise<number 
   const [replica, data] = (await readAny(left)) ?? [];
   const url = data?.members.get(data.memberId)?.peerUrls[0];
   const port = config.port + (url === undefined ? 0 : Number(new URL(url).port) - replica!.peerPort);
-  const count = data?.members.size ?? everyPlace(layout).findLastIndex(hasLog) + 1;
+  const roles = replicaRoles(layout);
+  const members = [...(data?.members.values() ?? left)].map(({ name }) => name);
+  const last = everyPlace(layout).findLastIndex(({ name }) => members.includes(name) || name in roles);
+  const count = Math.max(members.length, last + 1);
   if (left.length < count && existsSync(tableFileOf(config.dataDir)))
     throw misfit('run `kuorum machine remove` on another machine, move the folder away, and join again');
   if (port !== config.port || count !== config.replicas)

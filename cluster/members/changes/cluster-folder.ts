@@ -7,6 +7,7 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
 import { refuseOnMachines } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
+import { hasLog } from '../lost-replicas.ts';
 import { resolveDataDir, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../../state/folders/refuse-folder.ts';
 import { isOfCluster } from '../../state/layout/layout.ts';
@@ -68,6 +69,11 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
   await changeCluster(from, copy, say);
 }
 
+/** Also true if a cluster has lost its cluster.json. */
+const hasData = (dataDir: string): boolean =>
+  hasCluster(dataDir) ||
+  namesIn(dataDir).some((name) => /^replica-\d+$/.test(name) && hasLog({ dir: join(dataDir, name) }));
+
 /**
  * Runs `work` under the cluster's lock. `work` may create the cluster. If no cluster exists afterwards, this function
  * removes the folders and symlinks that it has set up for one.
@@ -104,7 +110,7 @@ export async function withClusterFolder<T>(
         ignoreInGit(folder, isDefault);
         rememberCluster(folder);
         renewLinks(dataDir);
-      } else if (isLinked) {
+      } else if (isLinked && !hasData(dataDir)) {
         removeLinks(folder);
         rmSync(join(dataDir, 'origin.json'), { force: true });
       }
@@ -115,6 +121,6 @@ export async function withClusterFolder<T>(
   try {
     return await withClusterLock(dataDir, inFolder, waitMs, waiting);
   } finally {
-    if (!hasCluster(dataDir)) for (const each of [dataDir, folder]) removeFolder(each);
+    if (!hasData(dataDir)) for (const each of [dataDir, folder]) removeFolder(each);
   }
 }

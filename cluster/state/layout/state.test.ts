@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { prefersOci } from './node-network.ts';
-import { autoRuntimeOf, loadState, saveState } from './state.ts';
+import { autoRuntimeOf, latestLayout, loadState, saveState } from './state.ts';
 
 void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one that an older Kuorum made', (t) => {
   const dataDir = t.testdir();
@@ -32,4 +32,18 @@ void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one
     'the old cluster uses the OCI runtime once that is set explicitly',
   );
   t.end();
+});
+
+void t.test('a running component keeps its layout while cluster.json is cut anywhere', async (t) => {
+  const config = { ...parseClusterConfig('', 'c'), dataDir: t.testdir() };
+  const { stateFile } = saveState(config);
+  const whole = readFileSync(stateFile, 'utf8');
+  const latest = latestLayout(loadState(config.dataDir));
+  for (let length = 0; length < whole.length; length += 97) {
+    writeFileSync(stateFile, whole.slice(0, length));
+    t.equal(latest().replicas.length, 3);
+  }
+  writeFileSync(stateFile, whole);
+  saveState({ ...config, replicas: 5 });
+  t.equal(latest().replicas.length, 5);
 });

@@ -195,7 +195,14 @@ export function latestLayout(first: Layout): () => Layout {
   let stamp = '';
   return () => {
     const now = stampOf([first.stateFile, tableFileOf(first.dataDir)]);
-    if (now !== stamp) [layout, stamp] = [findState(first.dataDir) ?? layout, now];
+    if (now === stamp) return layout;
+    try {
+      layout = findState(first.dataDir) ?? layout;
+      stamp = now;
+    } catch (error) {
+      // a running component outlives a damaged file, which commands report
+      if (!(error instanceof DamagedStateError)) throw error;
+    }
     return layout;
   };
 }
