@@ -12,6 +12,7 @@ import { isPrintable } from './field-manager.ts';
 import type { BodyContext } from '../request/body-context.ts';
 import type { DeleteOptions } from '../../api/types/meta-v1.ts';
 import { isApply } from './media-types.ts';
+import type { Selectable } from '../storage/cached-object.ts';
 
 const metaKind = (kind: string): { group: string; kind: string } => ({ group: 'meta.k8s.io', kind });
 
@@ -80,7 +81,7 @@ export interface ListOptions {
   readonly labelSelector: string;
   readonly fieldSelector: string;
   /** undefined if all objects match */
-  readonly selects: ((object: KubeObject) => boolean) | undefined;
+  readonly selects: ((item: Selectable) => boolean) | undefined;
   readonly limit: number;
   readonly continue: string;
   readonly resourceVersion: number | undefined;
@@ -110,6 +111,9 @@ export function versionOf(text: string): number | undefined {
   throw newBadRequest(`invalid resource version: resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
 }
 
+/** Matches the terms of a field selector that an object's outline can answer. */
+const outlineTerm = /^$|^(metadata\.name|metadata\.namespace|type)[=!]/;
+
 /** Returns a predicate for the query's label and field selectors; undefined if all objects match. */
 export function selectorOf(
   ctx: RequestContext,
@@ -117,14 +121,16 @@ export function selectorOf(
 ): ListOptions['selects'] {
   try {
     const labels = parseLabelSelector(ctx.query.get('labelSelector') ?? '');
-    const fields = parseFieldSelector(ctx.query.get('fieldSelector') ?? '', fieldLabels);
+    const fieldText = ctx.query.get('fieldSelector') ?? '';
+    const fields = parseFieldSelector(fieldText, fieldLabels);
+    const view = fieldText.split(',').every((term) => outlineTerm.test(term)) ? 'outline' : 'object';
     // `/api/v1/watch/…/pods/x` was authorized only for that one object, so filter by its name
     const name = ctx.info.verb === 'watch' ? ctx.info.name : '';
     if (labels.empty && fields.empty && name === '') return undefined;
-    return (object) =>
-      (name === '' || object.metadata?.name === name) &&
-      labels.matches(object.metadata?.labels) &&
-      fields.matches(object);
+    return (item) => {
+      const { metadata } = item.outline;
+      return (name === '' || metadata?.name === name) && labels.matches(metadata?.labels) && fields.matches(item[view]);
+    };
   } catch (error) {
     if (error instanceof SelectorError) throw newBadRequest(error.message);
     throw error;

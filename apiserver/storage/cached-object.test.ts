@@ -70,6 +70,8 @@ void t.test('a large object is kept in one form only, whichever form callers ask
   collectGarbage();
   for (const [i, entry] of entries.entries()) {
     t.ok(held[i]!.deref() === undefined, 'the decoded object is freed');
+    t.hasStrict(entry.outline, { metadata: { name: 'a', labels: object.metadata?.labels } });
+    t.notOk('spec' in entry.outline, 'the outline needs no parsing');
     t.strictSame(entry.object, shown(object));
   }
 });

@@ -10,6 +10,14 @@ const decoder = new TextDecoder();
 
 export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
+function outlineOf({ metadata, type }: KubeObject): KubeObject {
+  const { name, namespace, labels } = metadata ?? {};
+  return { metadata: { name, namespace, labels }, ...(typeof type !== 'object' && { type }) };
+}
+
+/** The views of an object that a selector reads. */
+export type Selectable = Pick<CachedObject, 'object' | 'outline'>;
+
 /**
  * One revision of a stored object. Never change `object`: all lists and watches that return it share it.
  * A value in Kuorum's own storage format is kept as JSON text, and parsed only when a caller needs `object`.
@@ -29,6 +37,8 @@ export class CachedObject {
    * they must get the same one for as long as they hold it.
    */
   #packed: WeakRef<KubeObject> | undefined;
+  /** set only for a large object; see `outline` */
+  #outline: KubeObject | undefined;
   #type: StoredJson['type'];
   #bareJson: string | undefined;
   #frames: Map<string, Uint8Array | Promise<Uint8Array>> | undefined;
@@ -105,6 +115,11 @@ export class CachedObject {
     return object;
   }
 
+  /** Has at least the name, namespace, labels and `type` of `object`, so that most selectors need not parse it. */
+  get outline(): KubeObject {
+    return this.#outline ?? this.object;
+  }
+
   /**
    * Frees cached data that is not needed soon and can be recreated.
    * If the JSON is available, it keeps only the JSON, which takes a fifth of the decoded object's memory.
@@ -121,6 +136,7 @@ export class CachedObject {
 
   #release(): void {
     if (this.#object === undefined || this.#bareJson === undefined) return;
+    if (this.#bareJson.length >= largeBytes) this.#outline ??= outlineOf(this.#object);
     if (this.#type === this.#object) {
       const { kind, apiVersion } = this.#object;
       this.#type = { kind, apiVersion };

@@ -1,7 +1,6 @@
 import { newExpired, newServiceUnavailable, newTooLargeResourceVersion, StatusError } from '../../api/meta/status.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { Slices } from '../../base/time/slices.ts';
-import { CachedObject } from './cached-object.ts';
+import { CachedObject, type Selectable } from './cached-object.ts';
 import { decodeContinue, encodeContinue } from './continue-token.ts';
 import { EtcdError, prefixEnd, type EtcdClient, type KeyValue } from './etcd-client.ts';
 import type { FreshRevision } from './fresh-revision.ts';
@@ -9,6 +8,7 @@ import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { PageReader } from './page-reader.ts';
 import type { WatchCache } from './watch-cache.ts';
+import { largeBytes } from './large-bytes.ts';
 
 export interface ListQuery {
   /** the prefix of a resource (`/registry/pods/`) or of one of its namespaces (`/registry/pods/default/`) */
@@ -20,7 +20,7 @@ export interface ListQuery {
   readonly resourceVersion: number | undefined;
   readonly match: 'Exact' | 'NotOlderThan' | undefined;
   /** default: selects everything */
-  readonly selects?: (object: KubeObject) => boolean;
+  readonly selects?: (item: Selectable) => boolean;
 }
 
 export interface ListResult {
@@ -137,25 +137,32 @@ export class ListReader {
   #fromCache(query: ListQuery): ListResult | Promise<ListResult> {
     const unreadable = this.#cache.unreadable(query.prefix);
     if (unreadable !== undefined) throw unreadable;
-    if (query.selects !== undefined && this.#cache.count(query.prefix) > selectedAtOnceMax) {
+    if (query.selects !== undefined && this.#isMuch(query.prefix)) {
       return this.#selectInSlices(query, query.selects);
     }
     const { items, rest } = query.selects === undefined ? this.#findOnce(query) : this.#find(query);
     return this.#page(query, items, this.#cache.revision, rest > 0, rest);
   }
 
+  /** True if matching a selector against the objects below `prefix` may take longer than a slice. */
+  #isMuch(prefix: string): boolean {
+    if (this.#cache.count(prefix) > selectedAtOnceMax) return true;
+    for (const { storedBytes } of this.#cache.range(prefix)) if (storedBytes >= largeBytes) return true;
+    return false;
+  }
+
   /**
    * Filters the cached objects, and regularly yields to the event loop. It works on a copy, so writes during those
    * pauses do not affect the result.
    */
-  async #selectInSlices(query: ListQuery, selects: (object: KubeObject) => boolean): Promise<ListResult> {
+  async #selectInSlices(query: ListQuery, selects: (item: Selectable) => boolean): Promise<ListResult> {
     const { revision } = this.#cache;
     const all = [...this.#cache.range(query.prefix)];
     const items: CachedObject[] = [];
     const slices = new Slices();
     for (const entry of all) {
       if (slices.isOver) await slices.next();
-      if (!selects(entry.object)) continue;
+      if (!selects(entry)) continue;
       if (query.limit > 0 && items.length === query.limit) {
         return this.#page(query, items, revision, true, all.length - items.length);
       }
@@ -184,7 +191,7 @@ export class ListReader {
   #find({ limit, prefix, selects }: ListQuery): Found {
     const items: CachedObject[] = [];
     for (const entry of this.#cache.range(prefix)) {
-      if (selects !== undefined && !selects(entry.object)) continue;
+      if (selects !== undefined && !selects(entry)) continue;
       // count the remaining objects without visiting them
       if (limit > 0 && items.length === limit) return { items, rest: this.#cache.count(prefix) - items.length };
       items.push(entry);
@@ -239,7 +246,7 @@ export class ListReader {
       for (const entry of decoded) {
         if (limit > 0 && items.length === limit) break;
         taken++;
-        if (selects === undefined || selects(entry.object)) items.push(entry);
+        if (selects === undefined || selects(entry)) items.push(entry);
       }
       const full = limit > 0 && items.length === limit;
       const rest = page.count - taken;

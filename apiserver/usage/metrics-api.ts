@@ -121,7 +121,7 @@ export class MetricsApi {
     }
     const selects = selectorOf(ctx, { fieldLabels: undefined });
     const all = await store.list('', resource, namespace);
-    return selects === undefined ? all : all.filter(selects);
+    return selects === undefined ? all : all.filter((object) => selects({ object, outline: object }));
   }
 
   async #pods(ctx: RequestContext): Promise<Found[]> {

@@ -108,6 +108,7 @@ async function sendProtobuf(
   const slices = new Slices();
   const parts = [encodeMessage(list, gvk)];
   for (const item of items) {
+    if (ctx.signal.aborted) return ctx.reply.cut();
     const shown = shownOf(item);
     const isLarge = form.as === 'object' && item.storedBytes >= largeBytes;
     parts.push(isLarge ? await encodeLarge(JSON.stringify(shown), form, gvk) : encodeListItem(shown, gvk));

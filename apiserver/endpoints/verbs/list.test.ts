@@ -113,3 +113,29 @@ void t.test('a selector finds its objects among thousands, with and without a li
   t.strictSame(names(await get(`limit=3&continue=${first.metadata.continue ?? ''}`)), all.slice(3));
   t.equal((await get('limit=5')).metadata.continue, undefined);
 });
+
+void t.test('a selector finds large objects as it finds small ones', async (t) => {
+  const server = await startTestServer({ etcdClient: new MemoryEtcd().client(), log: silentLog });
+  t.teardown(() => server.stop());
+  const message = 'x'.repeat(70_000);
+  for (const namespace of ['default', 'kube-public']) {
+    for (const name of ['a', 'b']) {
+      const metadata = { name, labels: { name }, annotations: namespace === 'default' ? { message } : {} };
+      const body = { metadata, involvedObject: { namespace }, type: name, reason: name };
+      await server.admin.request('POST', `/api/v1/namespaces/${namespace}/events`, { body });
+    }
+    const expected = {
+      'labelSelector=name%3Da': 'a',
+      'fieldSelector=type%3Db': 'b',
+      'fieldSelector=metadata.name!%3Da': 'b',
+      [`fieldSelector=metadata.namespace%3D${namespace}`]: 'ab',
+      'fieldSelector=reason%3Da': 'a',
+      'fieldSelector=type%3Da,reason%3Da&labelSelector=name': 'a',
+      'fieldSelector=type%3Da,reason%3Db': '',
+    };
+    for (const [query, names] of Object.entries(expected)) {
+      const { json } = await server.admin.request('GET', `/api/v1/namespaces/${namespace}/events?${query}`);
+      t.equal((json as unknown as List).items.map(({ metadata }) => metadata.name).join(''), names, query);
+    }
+  }
+});

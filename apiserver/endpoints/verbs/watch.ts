@@ -6,7 +6,6 @@ import {
   newTooLargeResourceVersion,
   type StatusError,
 } from '../../../api/meta/status.ts';
-import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ReplyStream } from '../../request/reply.ts';
 import type { CachedObject } from '../../storage/cached-object.ts';
 import type { CacheEvent } from '../../storage/event-ring.ts';
@@ -110,7 +109,7 @@ async function prepare({ storage }: ResourceRequest, options: ListOptions): Prom
 function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start | { error: StatusError } {
   const { resourceVersion = 0, sendInitialEvents, selects } = options;
   if (sendInitialEvents ?? resourceVersion === 0) {
-    const initial = [...cache.range(prefix)].filter((entry) => selects === undefined || selects(entry.object));
+    const initial = [...cache.range(prefix)].filter((entry) => selects === undefined || selects(entry));
     return { initial, marksInitialEnd: sendInitialEvents === true, missed: [], after: cache.revision };
   }
   const after = resourceVersion === 0 ? cache.revision : resourceVersion;
@@ -132,12 +131,12 @@ function watchedKey({ ctx, entry, storage }: ResourceRequest): string | undefine
 function visibleChange(
   event: CacheEvent,
   prefix: string,
-  selects: ((object: KubeObject) => boolean) | undefined,
+  selects: ListOptions['selects'],
 ): { type: EventType; object: CachedObject } | undefined {
   if (!event.current.key.startsWith(prefix)) return undefined;
   if (selects === undefined) return { type: event.type, object: event.current };
-  const was = event.previous !== undefined && selects(event.previous.object);
-  const is = event.type !== 'DELETED' && selects(event.current.object);
+  const was = event.previous !== undefined && selects(event.previous);
+  const is = event.type !== 'DELETED' && selects(event.current);
   if (is) return { type: was ? 'MODIFIED' : 'ADDED', object: event.current };
   if (!was) return undefined;
   const object = event.type === 'DELETED' ? event.current : event.previous.deletedAt(event.revision);
