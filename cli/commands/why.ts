@@ -116,12 +116,9 @@ async function ownProblems(
   // without a majority, the remaining API servers let the list of each kind wait until it times out
   if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));
-  if (status.externalStore !== undefined && !status.replicas.some(({ apiReady }) => apiReady)) {
-    const causes = status.replicas.flatMap((replica) => replica.problems);
-    throw new UserError(
-      failureText([...new Set(causes)].join('\n') || 'no replica is running', causes.length > 0 ? [] : problems),
-    );
-  }
+  const causes = new Set(status.replicas.flatMap((replica) => replica.problems));
+  if (status.externalStore !== undefined && causes.size > 0 && !status.replicas.some(({ apiReady }) => apiReady))
+    throw new UserError(failureText([...causes].join('\n')));
   const needsRouter = balancer === 'running' && ownComponents(own).includes(routerName);
   return {
     more: needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems,

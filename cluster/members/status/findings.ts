@@ -3,7 +3,7 @@ import { checkDataVersion } from '../../../store/etcd/state-machine/data-version
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
 import type { ClusterStatus, ReplicaStatus } from './cluster-status.ts';
-import { stalledLoops } from './stalled-loops.ts';
+import { isReplica, stalledLoops } from './stalled-loops.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
@@ -129,8 +129,8 @@ function outageOf(layout: Layout, replicas: readonly ReplicaStatus[]): Finding[]
 /** Warns if another program, such as the real kube-controller-manager, has won the controllers' Lease. */
 function foreignControllers(layout: Layout, { leaders, stalled }: ClusterStatus): Finding[] {
   const holder = leaders?.['kube-controller-manager'];
-  if (!holder || stalled !== undefined || everyPlace(layout).some(({ name }) => holder.startsWith(`${name}_`)))
-    return [];
+  const replicas = everyPlace(layout).map(({ name }) => name);
+  if (!holder || stalled !== undefined || isReplica(holder, replicas)) return [];
   const text = `"${holder}" holds the controllers' Lease, so Kuorum provisions no volumes and no load balancers`;
   return [warning('controllers', text, 'Stop that program, or see docs/guides/standard-parts.md')];
 }

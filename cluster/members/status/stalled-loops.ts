@@ -14,7 +14,7 @@ const unrenewedMsMax = 30_000;
 /** A Lease of at most this duration needs no repair, because a replica soon takes it over. */
 const shortLeaseSeconds = 60;
 
-const isReplica = (holder: string, replicas: readonly string[]): boolean =>
+export const isReplica = (holder: string, replicas: readonly string[]): boolean =>
   replicas.some((name) => holder.startsWith(`${name}_`));
 
 /** Reports a long Lease whose holder is no replica and does not renew it. The replicas wait until it expires. */

@@ -85,6 +85,10 @@ export function passInput(from: Readable, to: Writable): void {
 
 /** Copies a process' output until it ends. Without a client, discards it, and calls `onTooMuch` above the limit. */
 async function passOutput(from: Readable, to: Writable | undefined, onTooMuch: () => void): Promise<void> {
+  if (to === undefined) {
+    from.resume();
+    return;
+  }
   let discardedBytes = 0;
   const discard = (): void => {
     from.unpipe(to);
@@ -93,8 +97,7 @@ async function passOutput(from: Readable, to: Writable | undefined, onTooMuch: (
       if (discardedBytes > discardedBytesMax && discardedBytes - length <= discardedBytesMax) onTooMuch();
     });
   };
-  if (to === undefined) from.resume();
-  else if (to.destroyed) discard();
+  if (to.destroyed) discard();
   else from.pipe(to.once('close', discard), { end: false });
   await finished(from).catch(() => {}); // the exit code is the result
 }
