@@ -81,6 +81,7 @@ export class WatchStream {
       const next = this.#chunk();
       if (next === undefined) break;
       const frames = next instanceof Promise ? await next : next;
+      if (frames.length === 0) continue;
       const chunk = this.#wrap === undefined ? frames : await this.#wrap(frames);
       if (this.#ended) break;
       this.#stream.write(chunk);

@@ -2,6 +2,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
+import { Slices } from '../../../base/time/slices.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import { entryFor } from '../../registry/registry.ts';
@@ -223,4 +225,23 @@ void t.test('an open watch does not keep its initial objects in memory', async (
   t.equal(first.deref(), undefined);
   abort.abort();
   await watching;
+});
+
+void t.test('a selector over the initial objects lets other work run, and loses no event', async (t) => {
+  const server = await startTestServer({ etcdClient: new MemoryEtcd().client(), log: silentLog });
+  t.teardown(() => server.stop());
+  const create = (name: string, labels = {}): Promise<unknown> =>
+    server.admin.request('POST', path, { body: configMap(name, labels) });
+  for (const name of 'abcdef') await create(name, 'be'.includes(name) ? { chosen: 'yes' } : {});
+
+  // each object now uses up a time slice
+  let aheadMs = 0;
+  const { monotonicMs } = systemClock;
+  t.capture(systemClock, 'monotonicMs', () => monotonicMs() + (aheadMs += 10));
+  const slices = t.capture(Slices.prototype, 'next', async () => {
+    if (slices.calls.length === 3) await create('g', { chosen: 'yes' });
+  });
+  const seen = await frames(server.admin, 'labelSelector=chosen', 3);
+  t.strictSame(brief(seen), ['ADDED b', 'ADDED e', 'ADDED g']);
+  t.ok(slices.calls.length >= 6);
 });

@@ -1,5 +1,6 @@
 import { untilAborted } from '../../../base/abort.ts';
 import { systemRandom } from '../../../base/random.ts';
+import { Slices } from '../../../base/time/slices.ts';
 import {
   newExpired,
   newNotAcceptable,
@@ -29,6 +30,7 @@ const bookmarkPeriodMs = 60_000;
 const freshnessTimeoutMs = 3_000;
 
 interface Start {
+  /** the objects that exist at the start, before the selector is applied */
   readonly initial: readonly CachedObject[];
   /** true if a bookmark must mark the end of the initial objects */
   readonly marksInitialEnd: boolean;
@@ -87,7 +89,12 @@ function begin(
 }
 
 function* initialFrames(start: Start, options: ListOptions, frames: WatchFrames): Generator<() => Frame> {
-  for (const object of start.initial) yield () => frames.event('ADDED', object);
+  const slices = new Slices();
+  for (const object of start.initial) {
+    // an empty frame lets other requests run; a selector may take seconds to reject all objects
+    if (slices.isOver) yield () => slices.next().then(() => new Uint8Array());
+    if (options.selects?.(object) ?? true) yield () => frames.event('ADDED', object);
+  }
   if (start.marksInitialEnd && options.allowWatchBookmarks) yield () => frames.bookmark(start.after, true);
 }
 
@@ -107,9 +114,9 @@ async function prepare({ storage }: ResourceRequest, options: ListOptions): Prom
 }
 
 function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start | { error: StatusError } {
-  const { resourceVersion = 0, sendInitialEvents, selects } = options;
+  const { resourceVersion = 0, sendInitialEvents } = options;
   if (sendInitialEvents ?? resourceVersion === 0) {
-    const initial = [...cache.range(prefix)].filter((entry) => selects === undefined || selects(entry));
+    const initial = [...cache.range(prefix)];
     return { initial, marksInitialEnd: sendInitialEvents === true, missed: [], after: cache.revision };
   }
   const after = resourceVersion === 0 ? cache.revision : resourceVersion;
