@@ -1,3 +1,4 @@
+import { grouped } from '../base/grouped.ts';
 import { counted } from '../base/text/counted.ts';
 import { printable } from '../base/readable-log.ts';
 import { ageText } from './model/age.ts';
@@ -8,6 +9,8 @@ import type { Finding, Named } from './diagnosis.ts';
 
 const eventsMax = 10;
 const lineMax = 1000;
+/** More findings than this with the same cause are printed as one. */
+const alikeMax = 3;
 const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
 /** Truncates a line, and makes it safe to print: strings from the cluster must not inject escape sequences. */
@@ -43,13 +46,20 @@ function affectedText(finding: Finding): string {
     .join(', ');
 }
 
-/** Formats a finding for a terminal. `paint` may colour the first line. */
-export function findingText(finding: Finding, nowMs: number, paint = (line: string): string => line): string {
+type Paints = Readonly<Record<Finding['severity'], (line: string) => string>>;
+
+function findingText(finding: Finding, alike: readonly Finding[], nowMs: number, paints?: Paints): string {
   const { severity, namespace, what, why, advice, field, since, isCauseKnown, events, log } = finding;
   const place = [namespace && `in ${namespace}`, since && `for ${ageText(nowMs - Date.parse(since))}`]
     .filter(Boolean)
     .join(', ');
-  const facts = Object.entries({ Why: why, Do: advice, Field: field, Affects: affectedText(finding) });
+  const facts = Object.entries({
+    Why: why,
+    Do: advice,
+    Field: field,
+    Affects: affectedText(finding),
+    Also: abbreviatedList(alike.map(pathOf)),
+  });
   const lines = [
     ...facts.flatMap(([label, text]) =>
       text ? `${`${label}:`.padEnd(9)}${clean(text.replaceAll(/\s*\n\s*/g, ' '))}` : [],
@@ -57,6 +67,19 @@ export function findingText(finding: Finding, nowMs: number, paint = (line: stri
     ...section('Events', isCauseKnown || log?.lines.length ? [] : eventLines(events, nowMs)),
     ...section(`Log of ${log?.pod}/${log?.container}`, log?.lines ?? []),
   ];
-  const head = paint(clean(`${marks[severity]} ${pathOf(finding)} ${what}`));
+  const title = clean(`${marks[severity]} ${pathOf(finding)} ${what}`);
+  const head = paints?.[severity](title) ?? title;
   return [place === '' ? head : `${head}  (${place})`, ...lines.map((line) => `    ${line}`)].join('\n');
+}
+
+/** Formats findings for a terminal. `paints` may color their first lines. */
+export function findingTexts(findings: readonly Finding[], nowMs: number, paints?: Paints): string[] {
+  const groups = grouped(findings, ({ severity, kind, namespace, what, why, advice }) =>
+    [severity, kind, namespace, what, why, advice].join('\n'),
+  );
+  return [...groups.values()].flatMap((group) =>
+    group.length > alikeMax
+      ? group.slice(0, 1).map((first) => findingText(first, group.slice(1), nowMs, paints))
+      : group.map((finding) => findingText(finding, [], nowMs, paints)),
+  );
 }

@@ -2,7 +2,7 @@ import { systemClock } from '../base/clock.ts';
 import type { KubeClient } from '../client/types.ts';
 import { diagnose } from './diagnosis.ts';
 import type { Scope } from './diagnosis.ts';
-import { findingText } from './finding-text.ts';
+import { findingTexts } from './finding-text.ts';
 import type { Reading } from './read-cluster.ts';
 
 const shownMax = 5;
@@ -13,7 +13,7 @@ export async function problemsText(client: KubeClient, reading: Reading, scope: 
   const { problems, notes } = await diagnose(client, reading, scope, nowMs);
   // include the notes about suspicious settings, because such a setting may be why the test has failed
   const findings = [...problems, ...notes.filter(({ isGuess }) => isGuess || scope.uid !== undefined)];
-  const more = findings.length - shownMax;
-  const texts = findings.slice(0, shownMax).map((finding) => findingText(finding, nowMs));
-  return [...texts, ...(more > 0 ? [`… and ${more} more`] : [])].join('\n');
+  const texts = findingTexts(findings, nowMs);
+  const more = texts.length - shownMax;
+  return [...texts.slice(0, shownMax), ...(more > 0 ? [`… and ${more} more`] : [])].join('\n');
 }

@@ -22,7 +22,7 @@ import type { ObjectLink } from '../../diagnosis/model/object.ts';
 import { replicaProblems, routerProblems } from '../../diagnosis/model/replica-problems.ts';
 import { diagnose } from '../../diagnosis/diagnosis.ts';
 import type { Diagnosis, Scope } from '../../diagnosis/diagnosis.ts';
-import { findingText } from '../../diagnosis/finding-text.ts';
+import { findingTexts } from '../../diagnosis/finding-text.ts';
 import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { Reading } from '../../diagnosis/read-cluster.ts';
 import { findTarget } from '../../library/testkit/find-target.ts';
@@ -185,9 +185,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
           : { namespace: link.namespace, uid: link.uid, halted };
     const nowMs = systemClock.nowMs();
     const diagnosis = await diagnose(client, reading, { ...scope, stalled }, nowMs);
-    const texts = [...diagnosis.problems, ...diagnosis.notes].map((finding) =>
-      findingText(finding, nowMs, paints[finding.severity]),
-    );
+    const texts = findingTexts([...diagnosis.problems, ...diagnosis.notes], nowMs, paints);
     const text = [...texts, summary(diagnosis, scope, target) + gapsText(reading, scope)].join('\n\n');
     print(flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text);
     return diagnosis.problems.length > 0 ? 1 : 0;
