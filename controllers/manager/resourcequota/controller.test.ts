@@ -40,6 +40,18 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   await eventually('q1 has its usage after the list', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });
 
+void t.test('a quota counts a resource that discovery lists only later', async (test) => {
+  const controllers = ['resourcequota-controller'];
+  const { create, server, store } = await startCluster(test, { controllers, leaderElect: false });
+  const status = (): ResourceQuota['status'] => (store.get(resourceQuotas, 'default', 'q') as ResourceQuota).status;
+  server.intercept = (_, path) => (/^\/api(\/v1)?$/.test(path) ? new FakeStatus(404, 'NotFound', 'no') : undefined);
+  create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1' } } });
+  await eventually('the quota has a status', () => status()?.hard !== undefined);
+  test.equal(status()?.used?.['count/configmaps'], undefined);
+  server.intercept = () => undefined;
+  await eventually('the resource is counted', () => status()?.used?.['count/configmaps'] === '0', 60_000);
+});
+
 void t.test('a deleted pod’s quota usage is released, even if a late write charges it again', async (test) => {
   const controllers = ['resourcequota-controller'];
   const { create, store, patch } = await startCluster(test, { controllers, leaderElect: false });

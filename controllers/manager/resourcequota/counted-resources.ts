@@ -4,7 +4,7 @@ import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts
 import type { ControllerContext } from '../controller-context.ts';
 
 /** the minimum interval between API discoveries, which run when a quota names an unknown resource */
-const refreshMsMin = 10_000;
+export const refreshMsMin = 10_000;
 /** the timeout for an informer's initial list, which may never arrive. It is short because the wait blocks a worker */
 const firstListMsMax = 2_000;
 

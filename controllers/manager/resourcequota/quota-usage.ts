@@ -13,7 +13,7 @@ import { keyOf } from '../../../client/types.ts';
 import type { Informer, KubeObject, Lister } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import type { Enqueue, Source } from '../watch.ts';
-import { CountedResources } from './counted-resources.ts';
+import { CountedResources, refreshMsMin } from './counted-resources.ts';
 import { countedResource } from './plan.ts';
 
 /** Usage is recounted after this delay, as our caches may still lack objects that quota admission has counted. */
@@ -118,7 +118,10 @@ export class QuotaUsage implements Source {
     const listed = group === '' ? this.#listed.get(resource) : undefined;
     if (listed !== undefined) return listed.list(namespace);
     try {
-      return await this.#counted.list(group, resource, namespace);
+      const objects = await this.#counted.list(group, resource, namespace);
+      // a CRD may add the resource later, and admission refuses its objects until the quota has counted them
+      if (objects === undefined) this.#enqueue(keyOf(quota), refreshMsMin);
+      return objects;
     } catch (error) {
       this.#context.log.debug({ group, resource, error: messageOf(error) }, 'could not list objects for quota usage');
       this.#enqueue(keyOf(quota), secondCheckMs);
