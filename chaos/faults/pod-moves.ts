@@ -44,13 +44,17 @@ export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[
   const isOnNode = (pod: Pod): boolean => isEvictableFrom(pod, node);
   const staying = now.filter(isOnNode);
   const gone = before.filter((pod) => isOnNode(pod) && !staying.some((it) => it.metadata?.uid === pod.metadata?.uid));
-  const readyLike = (pod: Pod, all: readonly Pod[]): Pod[] =>
-    all.filter((each) => controllerOf(each)?.uid === controllerOf(pod)?.uid && isPodActive(each) && isReady(each));
-  const isReplaced = (pod: Pod): boolean =>
-    readyLike(pod, now).filter(({ spec }) => spec?.nodeName !== node).length >= readyLike(pod, before).length;
-  const left = [...staying, ...gone.filter((pod) => obstacleOf(pod) !== undefined || !isReplaced(pod))];
+  const isReplaced = (pod: Pod): boolean => {
+    // only the replacement of a ready pod must become ready
+    const isAlike = (each: Pod): boolean =>
+      controllerOf(each)?.uid === controllerOf(pod)?.uid && isPodActive(each) && (isReady(each) || !isReady(pod));
+    const countElsewhere = (all: readonly Pod[]): number =>
+      all.filter((each) => isAlike(each) && (each.spec?.nodeName ?? node) !== node).length;
+    return gone.filter(isAlike).indexOf(pod) < countElsewhere(now) - countElsewhere(before);
+  };
+  const notMoved = [...staying, ...gone.filter((pod) => obstacleOf(pod) !== undefined || !isReplaced(pod))];
   const namesByReason = new Map<string, string[]>();
-  for (const pod of left) {
+  for (const pod of notMoved) {
     const early = `the fault ended before the eviction, which takes about ${Math.round(graceMs / 1000) + tolerationSecondsOf(pod)} s`;
     const reason = obstacleOf(pod) ?? (staying.includes(pod) ? early : 'no replacement became ready on another node');
     namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), pod.metadata?.name ?? '']);
@@ -59,10 +63,10 @@ export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : '';
     return `${names.slice(0, namesMax).join(', ')}${more} could not move from ${node}: ${reason}`;
   });
-  const moved = staying.length + gone.length - left.length;
+  const moved = staying.length + gone.length - notMoved.length;
   const parts = [...(moved > 0 ? [`${counted(moved, 'pod')} moved from ${node}`] : []), ...stayed];
   return {
-    isPending: left.some((pod) => obstacleOf(pod) === undefined),
+    isPending: notMoved.some((pod) => obstacleOf(pod) === undefined),
     text: parts.join('; ') || `${node} had no pod that could move`,
   };
 }
