@@ -5,7 +5,7 @@ import type { Kind } from './kind.ts';
 import { kinds } from './kinds.generated.ts';
 import { resourceV1beta1 } from './resource/v1beta1.ts';
 
-/** Conversions of alpha and beta objects, by API version and kind. Other versions have the stable version's fields. */
+/** Conversions of alpha and beta objects, by API version and kind. A version that is not listed needs none. */
 const forms: Readonly<Record<string, Readonly<Record<string, UnstableForm>>>> = {
   'resource.k8s.io/v1beta1': resourceV1beta1,
 };

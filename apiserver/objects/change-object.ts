@@ -90,7 +90,7 @@ async function nextVersion(
   const { clock, features } = services;
   prepareChange(entry, object, current, subresource, { nowMs: clock.nowMs(), user, features });
   const checked = large ? await checkLarge(write, object, before) : undefined;
-  const complete = checked?.object ?? (await checkedInPlace(write, object, before));
+  const complete = checked?.object ?? (await checkOnMainThread(write, object, before));
   await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
   for (const warning of [...(warnings ?? []), ...loadWarnings(complete.metadata, current.metadata)])
@@ -98,7 +98,7 @@ async function nextVersion(
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
-  // an allocator may have filled in the old addresses and ports since `checkLarge` compared, so compare again
+  // the allocator runs after `checkLarge`, and may copy the old addresses and ports into the object, so compare again
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };
@@ -118,7 +118,7 @@ async function withDefaults(
   return object;
 }
 
-async function checkedInPlace(
+async function checkOnMainThread(
   { entry, subresource, services }: ObjectWrite,
   object: KubeObject,
   { current, stored }: PreviousObject,

@@ -13,7 +13,7 @@ export interface StepOutput {
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
-  /** true if the two fields that the kind's `sharedParts` names held one object; JSON turns it into two copies */
+  /** true if both fields in the kind's `sharedParts` pointed to the same object. JSON loses that link */
   readonly sharesParts?: boolean;
   /** true if the step `check` found that the new object equals the stored one */
   readonly isUnchanged?: boolean;
@@ -35,11 +35,11 @@ export const runOnThread = async <Output>(input: object): Promise<Output> => (aw
 /** Runs a step on the thread. If the thread lacks the object's CRD, sends the CRD and runs the step again. */
 export async function runStepOnThread(
   input: { readonly definition?: string | undefined },
-  definition: object | undefined,
+  crd: object | undefined,
 ): Promise<StepOutput> {
   let output = await runOnThread<StepOutput>(input);
   while (output.lacksDefinition && input.definition !== undefined) {
-    const definitionInput: DefinitionInput = { definition: input.definition, json: JSON.stringify(definition) };
+    const definitionInput: DefinitionInput = { definition: input.definition, json: JSON.stringify(crd) };
     await runOnThread(definitionInput);
     output = await runOnThread<StepOutput>(input);
   }

@@ -8,7 +8,10 @@ import { startDashboard } from '../proxy/dashboard.ts';
 
 export type Ask = <T extends TopicName>(topic: T, input: InputOf<T>) => Promise<ValueOf<T>>;
 
-/** Starts a dashboard without a page, and connects as a browser tab does. The result returns a topic's first value. */
+/**
+ * Starts a dashboard without a page, and connects as a browser tab does.
+ * Returns a function that subscribes to a topic and resolves with its first value.
+ */
 export async function openTab(t: Test, kubeconfig: string): Promise<Ask> {
   const pageFolder = t.testdir({ 'index.html': '' });
   const dashboard = await startDashboard({

@@ -51,6 +51,8 @@ export function restoreSecrets(edited: AnyObject, stored: AnyObject): AnyObject 
   return mapValues(edited, (value) => {
     if (typeof value !== 'string' || !value.startsWith('(hidden')) return value;
     if (values.has(value)) return values.get(value);
-    throw new UserError(`the Secret has no value ${value}; if it has changed, cancel and edit it again`);
+    throw new UserError(
+      `the placeholder ${value} matches no value of the Secret; if the Secret has changed, cancel and edit it again`,
+    );
   });
 }

@@ -74,10 +74,10 @@ export class HostPorts {
     });
     const wake = (): void => this.#wake();
     services.addHandlers({ added: wake, updated: wake, deleted: wake });
-    const entranceText = (node: Node): string => JSON.stringify(nodePortAddressesOf(node));
+    const addressesText = (node: Node): string => JSON.stringify(nodePortAddressesOf(node));
     this.#nodes.addHandlers({
       added: wake,
-      updated: (before, after) => void (entranceText(before) !== entranceText(after) && wake()),
+      updated: (before, after) => void (addressesText(before) !== addressesText(after) && wake()),
       deleted: wake,
     });
     const wakeFor = (pod: Pod): void => void (hostPortsOf(pod).length > 0 && wake());
@@ -103,21 +103,22 @@ export class HostPorts {
     const services = this.#options.services.lister.list();
     const { listen } = planHostPorts(services, {});
     const refused = await this.#requests.ask(listen);
-    const entrances = this.#nodes.lister.list().flatMap((node) => nodePortAddressesOf(node) ?? []);
-    const refusedAtNodes = await this.#requests.ask(portsOfNodes(listen, entrances), ownerOfNodes);
+    const nodeAddresses = this.#nodes.lister.list().flatMap((node) => nodePortAddressesOf(node) ?? []);
+    const refusedAtNodes = await this.#requests.ask(portsOfNodes(listen, nodeAddresses), ownerOfNodes);
     const pods = this.#pods.lister.list();
-    const { atLocalhost, atNodes } = planPodPorts(pods, entrances);
+    const { atLocalhost, atNodes } = planPodPorts(pods, nodeAddresses);
     const refusedPods = await this.#requests.ask(atLocalhost, 'pods');
     const refusedPodsAtNodes = await this.#requests.ask(atNodes, 'pods at nodes');
     const balancers = planBalancerPorts(this.#options.opensBalancers?.() === true ? services : []);
+    const refusals = [refused, refusedAtNodes, refusedPods, refusedPodsAtNodes];
     for (const owner of new Set([...this.#balancerOwners, ...balancers.keys()])) {
-      await this.#requests.ask(balancers.get(owner) ?? [], owner);
+      refusals.push(await this.#requests.ask(balancers.get(owner) ?? [], owner));
     }
     this.#balancerOwners = [...balancers.keys()];
-    const codes = [refused, refusedAtNodes, refusedPods, refusedPodsAtNodes].flatMap((each) => Object.values(each));
+    const codes = refusals.flatMap((each) => Object.values(each));
     if (codes.includes('EADDRINUSE')) this.#cancelRetry = systemClock.after(retryMs, () => this.#wake());
     const ofServices = planHostPorts(services, refused, refusedAtNodes).warnings;
-    const ofPods = planPodPorts(pods, entrances, refusedPods, refusedPodsAtNodes).warnings;
+    const ofPods = planPodPorts(pods, nodeAddresses, refusedPods, refusedPodsAtNodes).warnings;
     this.#warn(servicesRef, ofServices);
     this.#warn(podsRef, ofPods);
     this.#warned = new Set([...ofServices, ...ofPods].map(idOf));

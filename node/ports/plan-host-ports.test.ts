@@ -100,8 +100,8 @@ void t.test('portsOfNodes forwards each node’s loopback ExternalIP to its Inte
     node('InternalIP 10.95.0.5'),
   ];
   const { listen } = planHostPorts([service('web', 'NodePort', [port(80, 30080)])], {});
-  const entrances = nodes.flatMap((each) => nodePortAddressesOf(each) ?? []);
-  t.strictSame(portsOfNodes(listen, entrances), [
+  const nodeAddresses = nodes.flatMap((each) => nodePortAddressesOf(each) ?? []);
+  t.strictSame(portsOfNodes(listen, nodeAddresses), [
     { port: 30080, address: '127.25.43.1', to: { host: '10.95.0.2', port: 30080 } },
     { port: 30080, address: '127.25.43.2', to: { host: '10.95.0.3', port: 30080 } },
   ]);
@@ -109,7 +109,7 @@ void t.test('portsOfNodes forwards each node’s loopback ExternalIP to its Inte
     ...service('web', 'NodePort', [port(80, 30080)]),
     spec: { type: 'NodePort', clusterIP: 'fd00:96::7', ports: [port(80, 30080)] },
   };
-  t.strictSame(portsOfNodes(planHostPorts([v6], {}).listen, entrances), [
+  t.strictSame(portsOfNodes(planHostPorts([v6], {}).listen, nodeAddresses), [
     { port: 30080, address: '127.25.43.2', to: { host: 'fd00:95::3', port: 30080 } },
   ]);
   t.end();

@@ -119,8 +119,8 @@ export function portWarning(
 }
 
 /** Copies each port in `listen` once per node. The copy listens on that node's ExternalIP and routes to that node. */
-export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodePortAddresses[]): HostPort[] =>
-  entrances.flatMap(({ address, node }) =>
+export const portsOfNodes = (listen: readonly HostPort[], nodeAddresses: readonly NodePortAddresses[]): HostPort[] =>
+  nodeAddresses.flatMap(({ address, node }) =>
     listen.flatMap((port) => {
       const host = addressFor(port, node);
       return host === undefined ? [] : [{ ...port, address, to: { host, port: port.port } }];

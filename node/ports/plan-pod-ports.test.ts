@@ -3,7 +3,7 @@ import type { ContainerPort, Pod } from '../../api/types/core-v1.ts';
 import { portId } from './plan-host-ports.ts';
 import { onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 
-const entrances = [
+const nodeAddresses = [
   { address: '127.25.43.1', node: ['10.95.0.2'] },
   { address: '127.25.43.2', node: ['10.95.0.3'] },
 ];
@@ -35,7 +35,7 @@ const cases: Readonly<Record<string, readonly [Pod[], string[]]>> = {
 };
 for (const [name, [pods, wanted]] of Object.entries(cases)) {
   void t.test(`planPodPorts: ${name}`, (t) => {
-    const { atLocalhost, atNodes } = planPodPorts(pods, entrances);
+    const { atLocalhost, atNodes } = planPodPorts(pods, nodeAddresses);
     const found = [...atLocalhost, ...atNodes].map(
       (each) => `${each.address ?? 'localhost'}:${portId(each)} ${each.to.host}`,
     );
@@ -45,7 +45,7 @@ for (const [name, [pods, wanted]] of Object.entries(cases)) {
 }
 
 void t.test('planPodPorts returns a warning for a host port that could not be opened', (t) => {
-  const { warnings } = planPodPorts([pod('a', '10.95.0.2', { hostPort: 80 })], entrances, { 80: 'EACCES' });
+  const { warnings } = planPodPorts([pod('a', '10.95.0.2', { hostPort: 80 })], nodeAddresses, { 80: 'EACCES' });
   t.strictSame(
     warnings.map(({ message }) => message),
     ['hostPort 80 does not answer at 127.0.0.1: this machine lets only root open the port'],

@@ -39,7 +39,7 @@ function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodePortAddress
 /** `refused` has the ports that could not be opened on localhost; `refusedAtNodes`, those on the nodes' addresses. */
 export function planPodPorts(
   pods: readonly Pod[],
-  entrances: readonly NodePortAddresses[],
+  nodeAddresses: readonly NodePortAddresses[],
   refused: RefusedPorts = {},
   refusedAtNodes: RefusedPorts = {},
 ): PodPortsPlan {
@@ -50,16 +50,16 @@ export function planPodPorts(
     .filter((pod) => hostPortsOf(pod).length > 0)
     .toSorted((a, b) => Number(isServing(b)) - Number(isServing(a)) || byAge(a, b));
   for (const pod of inOrder) {
-    const entrance = entrances.find(({ node }) => node.includes(pod.status?.hostIP ?? ''));
-    if (entrance === undefined) continue;
+    const ofNode = nodeAddresses.find(({ node }) => node.includes(pod.status?.hostIP ?? ''));
+    if (ofNode === undefined) continue;
     for (const each of hostPortsOf(pod)) {
       const { hostPort: port = 0, protocol } = each;
-      const host = nodeAddressOf(each, entrance);
+      const host = nodeAddressOf(each, ofNode);
       if (host === undefined) continue;
       const wanted: HostPort = { port, ...(protocol === 'UDP' && { protocol: 'UDP' }), to: { host, port } };
       warnings.push(...portWarning(pod, `hostPort ${port}`, { protocol, id: portId(wanted) }, refused, refusedAtNodes));
       if (protocol === 'SCTP') continue;
-      const { address } = entrance;
+      const { address } = ofNode;
       const place = `${address} ${portId(wanted)}`;
       if (!atLocalhost.has(portId(wanted))) atLocalhost.set(portId(wanted), wanted);
       if (!atNodes.has(place)) atNodes.set(place, { ...wanted, address });

@@ -47,8 +47,8 @@ export function kubeconfigFor(layout: Layout, name: string): string {
 const textOf = ({ kubeconfig }: Layout): string => (existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '');
 
 /**
- * False if the kubeconfig is missing or truncated. Our file ends with the context's user, and after an edit by kubectl
- * with the key. Parsing the file would slow down `up`.
+ * False if the kubeconfig is missing or truncated. Parsing the file would slow down `up`, so this only checks that its
+ * last line is complete. That line is `user` as we write the file, and `client-key-data` after kubectl rewrites it.
  */
 export const hasWholeKubeconfig = (layout: Layout, text = textOf(layout)): boolean =>
   [/\buser"?: \S+\s/, /\bclient-key-data"?: \S+\s/].every((line) => line.test(text));

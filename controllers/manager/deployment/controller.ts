@@ -217,7 +217,7 @@ class Rollouts {
 
   async #writeRollout(rollout: Rollout): Promise<Requeue> {
     const { deployment, newSet } = rollout;
-    const now = { ...this.#now(), correct: this.times.of(keyOf(deployment)) };
+    const now = { ...this.#now(), correctTime: this.times.of(keyOf(deployment)) };
     const status = rolloutStatus(deployment, newSet, all(rollout), now);
     if (!sameStatus(deployment.status, status)) {
       await this.#deploymentClient.updateStatus({ ...deployment, status });

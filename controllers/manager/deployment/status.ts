@@ -21,7 +21,7 @@ export interface Now {
   readonly ms: number;
   /** the same time as a metav1.Time string */
   readonly text: string;
-  readonly correct?: CorrectTime;
+  readonly correctTime?: CorrectTime;
 }
 
 export const hasProgressDeadline = (deployment: Deployment): boolean => {
@@ -126,8 +126,8 @@ export function untilTimeoutMs(deployment: Deployment, now: Now): number | undef
   const condition = conditionOf(deployment.status, 'Progressing');
   if (!condition || !hasProgressDeadline(deployment)) return undefined;
   if (condition.reason === reasons.available || condition.reason === reasons.timedOut) return undefined;
-  const { correct = asStored } = now;
-  const since = correct(deployment.metadata?.uid ?? '', Date.parse(condition.lastUpdateTime ?? '')) || now.ms;
+  const { correctTime = asStored } = now;
+  const since = correctTime(deployment.metadata?.uid ?? '', Date.parse(condition.lastUpdateTime ?? '')) || now.ms;
   return since + (deployment.spec?.progressDeadlineSeconds ?? 0) * 1000 - now.ms;
 }
 
@@ -154,9 +154,10 @@ export function rolloutStatus(
     reason,
     message: `${subject} ${words}`,
   });
+  // Once a rollout is complete, scaling must not change `Progressing`.
+  const wasComplete = status.replicas === status.updatedReplicas && current?.reason === reasons.available;
   if (!hasProgressDeadline(deployment)) conditions = without(conditions, 'Progressing');
-  else if (!(status.replicas === status.updatedReplicas && current?.reason === reasons.available)) {
-    // Not reached if an earlier sync completed the rollout: later scaling must not change `Progressing`.
+  else if (!wasComplete) {
     if (isComplete(deployment, status)) {
       conditions = setCondition(conditions, progress('True', reasons.available, 'has successfully progressed.'), now);
     } else if (isProgressing(deployment.status ?? {}, status)) {

@@ -78,7 +78,7 @@ class RuleWriter {
   }
 
   /** Adds a rule to a bucket's chain, which packets reach from the table's top-level chain. */
-  lead(table: TableName, destination: Destination, bucket: number, rule: string): void {
+  addToBucket(table: TableName, destination: Destination, bucket: number, rule: string): void {
     const name = `${table} ${destination} ${bucket}`;
     const rules = this.#buckets.get(name) ?? [];
     this.#buckets.set(name, rules);
@@ -164,7 +164,7 @@ class PortRules {
       const chain = this.#pool(isLocal ? 'local' : 'cluster');
       const at = this.#at(cluster);
       if (chain !== undefined) {
-        this.#writer.lead('nat', 'IPS', this.#bucket, `${at} -j ${chainPrefix}-OUTSIDE`);
+        this.#writer.addToBucket('nat', 'IPS', this.#bucket, `${at} -j ${chainPrefix}-OUTSIDE`);
       }
       this.#route('IPS', at, chain, isLocal);
     }
@@ -197,13 +197,15 @@ class PortRules {
 
   /** Sends packets to `chain`. Uses REJECT if there are no endpoints, and DROP if policy Local finds no local one. */
   #route(destination: Destination, match: string, chain: string | undefined, isLocal: boolean): void {
-    const lead = (table: TableName, rule: string): void => this.#writer.lead(table, destination, this.#bucket, rule);
-    if (chain !== undefined) lead('nat', `${match} -j ${chain}`);
-    if (chain !== undefined && this.#protocol === 'udp') lead('raw', `${match} -j CT --zone-orig ${this.#zone()}`);
+    const addToBucket = (table: TableName, rule: string): void =>
+      this.#writer.addToBucket(table, destination, this.#bucket, rule);
+    if (chain !== undefined) addToBucket('nat', `${match} -j ${chain}`);
+    if (chain !== undefined && this.#protocol === 'udp')
+      addToBucket('raw', `${match} -j CT --zone-orig ${this.#zone()}`);
     if (chain !== undefined && !(isLocal && this.#chosen.local.length === 0)) return;
     const isElsewhere = isLocal && this.#chosen.cluster.length > 0;
     const refusal = this.#protocol === 'tcp' ? refuseTcp : 'REJECT';
-    lead('filter', `${match} -m conntrack --ctstate NEW -j ${isElsewhere ? 'DROP' : refusal}`);
+    addToBucket('filter', `${match} -m conntrack --ctstate NEW -j ${isElsewhere ? 'DROP' : refusal}`);
   }
 
   /**
@@ -276,7 +278,7 @@ class PortRules {
     this.#writer.chain('mangle', name, [...ranges.map((range) => `-s ${range} -j RETURN`), '-j DROP']);
     for (const ip of balancers) {
       const match = `${this.#at(ip)} -m conntrack --ctstate NEW`;
-      this.#writer.lead('mangle', 'IPS', this.#bucket, `${match} -j ${name}`);
+      this.#writer.addToBucket('mangle', 'IPS', this.#bucket, `${match} -j ${name}`);
     }
   }
 }
@@ -301,7 +303,7 @@ export function iptablesRules(
     const bucket = hashOf(keyOf(service)) % bucketsCount;
     for (const verdict of [`-p tcp -j ${refuseTcp}`, '-j REJECT']) {
       const rest = `-d ${cluster}/${bitsOf[options.family]} -m conntrack --ctstate NEW ${verdict}`;
-      writer.lead('filter', 'IPS', bucket, rest);
+      writer.addToBucket('filter', 'IPS', bucket, rest);
     }
   }
   return writer.finish();

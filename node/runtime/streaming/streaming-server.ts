@@ -99,12 +99,12 @@ export class StreamingServer {
     });
   }
 
-  /** Listens on a free TCP port, or on the unix socket `entrance.path` if another process forwards a port to it. */
-  static async start(clock: Clock, entrance?: StreamingAddress): Promise<StreamingServer> {
+  /** Listens on a free TCP port, or on the unix socket `forwarded.path` if another process forwards a port to it. */
+  static async start(clock: Clock, forwarded?: StreamingAddress): Promise<StreamingServer> {
     const streaming = new StreamingServer(clock);
-    if (entrance !== undefined) {
-      await listenUnix(streaming.#server, entrance.path);
-      streaming.#port = entrance.port;
+    if (forwarded !== undefined) {
+      await listenUnix(streaming.#server, forwarded.path);
+      streaming.#port = forwarded.port;
       return streaming;
     }
     streaming.#server.listen(0, '127.0.0.1');
