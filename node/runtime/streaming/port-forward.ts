@@ -82,6 +82,7 @@ export async function servePortForward(
 ): Promise<void> {
   const dialer = await NetworkDialer.start(folder, networkNamespace);
   const waiting = new Map<string, SpdyStream>();
+  const open = new Set<Promise<void>>();
   const onStream = (stream: SpdyStream): void => {
     const port = stream.headers.get('port') ?? '';
     const key = `${port} ${stream.headers.get('requestid') ?? ''}`;
@@ -92,11 +93,13 @@ export async function servePortForward(
     }
     waiting.delete(key);
     const [data, error] = stream.headers.get('streamtype') === 'data' ? [stream, other] : [other, stream];
-    void forward(dialer, Number(port), data, error.resume());
+    const forwarding = forward(dialer, Number(port), data, error.resume()).finally(() => open.delete(forwarding));
+    open.add(forwarding);
   };
   try {
     await serveSpdy(socket, head, onStream);
   } finally {
+    await Promise.allSettled(open); // the pod may not have read the last input yet
     await dialer.close();
   }
 }

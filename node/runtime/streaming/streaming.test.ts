@@ -43,6 +43,7 @@ async function connect(url: string, protocol: string) {
     heard,
     over,
     close: () => answer.socket.destroy(),
+    end: () => answer.socket.end(),
     open(name: string, more: Record<string, string> = {}) {
       heard[name] = '';
       const data = (chunk: Buffer): void => void (heard[name] += chunk.toString());
@@ -201,16 +202,27 @@ void t.test('clients connect to processes and ports of containers', { skip, time
       String(
         Buffer.from((await node.client.call('ExecSync', { containerId, cmd: ['sh', '-c', line], timeout: 60 })).stdout),
       );
-    await run(listen);
-    await eventually('the server listens', async () =>
-      (await run('cat /proc/net/tcp /proc/net/tcp6')).includes(':1B58 '),
-    );
+    const startServer = async (): Promise<void> => {
+      await run(listen);
+      await eventually('the server listens', async () => (await run('netstat -ltn')).includes(':7000 '));
+    };
+    await startServer();
     const { url } = await node.client.call('PortForward', { podSandboxId, port: [7000] });
     const socket = new WebSocket(url, command);
     await once(socket, 'open');
     socket.send(Buffer.from('\0last words'));
     socket.close();
     await eventually('the input arrives', async () => (await run('cat /dev/shm/got')) === 'last words');
+
+    await startServer();
+    const spdy = await connect(
+      (await node.client.call('PortForward', { podSandboxId, port: [] })).url,
+      'portforward.k8s.io',
+    );
+    spdy.open('error', { port: '7000', requestid: '0' });
+    spdy.open('data', { port: '7000', requestid: '0' }).write(Buffer.from('over SPDY'));
+    spdy.end();
+    await eventually('the input arrives over SPDY', async () => (await run('cat /dev/shm/got')) === 'over SPDY');
     t.pass();
   });
 
