@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
@@ -38,6 +38,14 @@ void t.test(
     await t.rejects(foundersOfLeftData({ ...config, port, replicas: 3 }), /add the earlier --name/);
   },
 );
+
+void t.test('without cluster.json, nothing is guessed while a replica still uses its data', async (t) => {
+  const cluster = await TestCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const dataDir = t.testdir();
+  symlinkSync(cluster.optionsOf(0).dataDir, join(dataDir, 'replica-1'));
+  await t.rejects(foundersOfLeftData({ ...defaults, dataDir, replicas: 1 }), /replica-1 still runs/);
+});
 
 void t.test('without cluster.json, replicas that have yet to join count as well', async (t) => {
   const dataDir = t.testdir({ 'replica-1': { raft: {} } });

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { silentLog } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
+import { DataDirLockedError } from '../../raft/runtime/disk/data-dir-lock.ts';
 import type { Survivor } from '../../store/etcd/member/member.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
@@ -14,7 +15,10 @@ const namesOf = (replicas: readonly ReplicaPlace[]): string => replicas.map(({ n
 async function readAny(replicas: readonly ReplicaPlace[]): Promise<[ReplicaPlace, Survivor] | undefined> {
   const { readSurvivor } = await import('../../store/etcd/member/member.ts');
   for (const replica of replicas) {
-    const data = await readSurvivor(replica.dir, silentLog).catch(() => undefined);
+    const data = await readSurvivor(replica.dir, silentLog).catch((error: unknown) => {
+      if (!(error instanceof DataDirLockedError)) return undefined;
+      throw new UserError(`cluster.json is missing, and ${replica.name} still runs. Run \`kuorum down\` first`);
+    });
     if (data?.members.has(data.memberId) === true) return [replica, data];
   }
   return undefined;
