@@ -3,6 +3,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { events, nodes, services } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -168,6 +169,40 @@ void t.test('a Service has a load balancer only while it needs one, and an event
   );
   t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);
 });
+
+void t.test(
+  'after any edits, the load balancers are those of the Services, also if finalizers were lost',
+  async (t) => {
+    const balancers = new Set<string | undefined>();
+    const loadBalancers = {
+      get: async () => undefined,
+      ensure: async ({ metadata }: Service) => (balancers.add(metadata?.uid), { ingress: [{ ip: '192.0.2.1' }] }),
+      update: async () => {},
+      delete: async ({ metadata }: Service) => void balancers.delete(metadata?.uid),
+    };
+    const { store } = await startCluster(t, () => ({ name: 'test', loadBalancers }));
+    const all = (): Service[] => store.list(services, 'default');
+    const random = seededRandom(1);
+    const pick = <T>(...items: T[]): T => items[Math.floor(random.next() * items.length)]!;
+    for (let step = 0; step < 60; step++) {
+      for (let edits = pick(1, 2, 3); edits > 0; edits--) {
+        const name = pick('a', 'b');
+        const spec = { type: pick('LoadBalancer', 'LoadBalancer', 'ClusterIP'), ports: [{ port: 80 }] };
+        if (!all().some(({ metadata }) => metadata?.name === name))
+          store.create(services, 'default', { metadata: { name }, spec } as Service);
+        else if (pick(true, false, false)) store.delete(services, 'default', name, {});
+        else store.patch(services, 'default', name, { metadata: pick({}, { finalizers: [] }), spec }, '');
+      }
+      await eventually(`step ${step} settles`, () => {
+        const wanted = all().filter(({ spec }) => spec?.type === 'LoadBalancer');
+        const isDone = ({ metadata }: Service): boolean =>
+          balancers.has(metadata?.uid) && metadata?.finalizers?.length === 1 && !metadata.deletionTimestamp;
+        return balancers.size === wanted.length && wanted.every(isDone);
+      });
+    }
+    t.pass();
+  },
+);
 
 void t.test('a provider still sees the current Services after the controller manager is restarted', async (t) => {
   let given = context;

@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
@@ -15,7 +16,7 @@ const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
 });
 
 /** Fakes the cluster's balancer process, which opens ports on this machine. It refuses the ports in `taken`. */
-function fakeBalancer(taken: readonly string[] = []) {
+function fakeBalancer(taken: readonly string[] = [], code = 'EACCES') {
   const open = new Map<string, readonly HostPort[]>();
   const refusals: Error[] = [];
   let lose = (): void => {};
@@ -25,12 +26,15 @@ function fakeBalancer(taken: readonly string[] = []) {
       ask: (ports: readonly HostPort[], owner: string) => {
         const refusal = refusals.shift();
         if (refusal !== undefined) return Promise.reject(refusal);
-        const refused = ports.map(portId).filter((id) => taken.includes(id));
+        const refused = ports
+          .filter((port) => code === 'EACCES' || port.address === undefined)
+          .map(portId)
+          .filter((id) => taken.includes(id));
         open.set(
           owner,
           ports.filter((port) => !refused.includes(portId(port))),
         );
-        return Promise.resolve(Object.fromEntries(refused.map((id) => [id, 'EACCES'])));
+        return Promise.resolve(Object.fromEntries(refused.map((id) => [id, code])));
       },
       close: () => {},
     };
@@ -127,3 +131,26 @@ void t.test('the local provider passes the provider checks', async (t) => {
   const node = { metadata: { name: 'node-1' }, status: { addresses: [{ type: 'InternalIP', address: '10.95.0.2' }] } };
   for (const { title, run } of providerChecks(provider, { node })) await t.resolves(run(), title);
 });
+
+void t.test(
+  'a port that is taken on localhost opens there once it is free, until the Service is deleted',
+  async (t) => {
+    const timers = new Set<() => void>();
+    t.capture(
+      systemClock,
+      'every',
+      (_: number, action: () => void) => (timers.add(action), () => timers.delete(action)),
+    );
+    const taken = ['8080'];
+    const balancer = fakeBalancer(taken, 'EADDRINUSE');
+    const { balancers } = start(balancer);
+    const web = service('web', [{ port: 8080 }]);
+    await balancers.ensure(web, []);
+    t.equal(balancer.listening().length, 1);
+    taken.pop();
+    for (const action of timers) action();
+    t.match(balancer.listening()[1], /^localhost:8080/);
+    await balancers.delete(web);
+    t.strictSame([balancer.listening(), timers.size], [[], 0]);
+  },
+);

@@ -1,4 +1,4 @@
-import { sleep } from '../../../base/clock.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -26,6 +26,7 @@ export interface LocalBalancersOptions extends ProviderContext {
 }
 
 const retryMs = 1000;
+const localhostRetryMs = 10_000;
 
 const whyText = (code: string | undefined): string => {
   if (code === 'EACCES' || code === 'EPERM') return 'this machine lets only root open the port';
@@ -42,6 +43,8 @@ export class LocalBalancers implements LoadBalancers {
   readonly #opener: PortOpener | undefined;
   readonly #addresses = new Map<string, string>();
   readonly #open = new Map<string, readonly OpenPort[]>();
+  /** cancels the next try to open a Service's ports on localhost, by the Service's key */
+  readonly #retries = new Map<string, () => void>();
   readonly #abort = new AbortController();
   #reopening: Promise<void> | undefined;
 
@@ -86,6 +89,7 @@ export class LocalBalancers implements LoadBalancers {
 
   async stop(): Promise<void> {
     this.#abort.abort(new Error('stopped'));
+    for (const cancel of this.#retries.values()) cancel();
     this.#opener?.close();
     await this.#reopening;
   }
@@ -120,14 +124,24 @@ export class LocalBalancers implements LoadBalancers {
    * Also opens each one on localhost if it is free, for programs that expect the Service on localhost.
    */
   async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
-    if (this.#opener === undefined) return {};
+    const opener = this.#opener;
+    if (opener === undefined) return {};
     const ports = open.map(({ listen }) => listen);
-    const refused = await this.#opener.ask(ports, key);
+    const refused = await opener.ask(ports, key);
     const more = ports.filter((port) => refused[portId(port)] === undefined && !isNodePort(port.port));
-    await this.#opener.ask(
-      more.map(({ address: _address, ...port }) => port),
-      ownerAtLocalhost(key),
-    );
+    const askAtLocalhost = (): Promise<RefusedPorts> =>
+      opener.ask(
+        more.map(({ address: _address, ...port }) => port),
+        ownerAtLocalhost(key),
+      );
+    this.#retries.get(key)?.();
+    this.#retries.delete(key);
+    const isTaken = Object.values(await askAtLocalhost()).includes('EADDRINUSE');
+    if (isTaken && !this.#abort.signal.aborted && !this.#retries.has(key))
+      this.#retries.set(
+        key,
+        systemClock.every(localhostRetryMs, () => void askAtLocalhost().catch(() => {})),
+      );
     return refused;
   }
 

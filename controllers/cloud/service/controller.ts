@@ -23,11 +23,11 @@ export function serviceController(context: ControllerContext, provider: LoadBala
     baseDelayMs: retryMs.first,
     maxDelayMs: retryMs.last,
     for: services,
-    only: (service) => wantsBalancer(service) || hasFinalizer(service),
-    when: changed(balancerInput),
+    only: (service) => wantsBalancer(service) || hasFinalizer(service) || balancers.has(keyOf(service)),
+    when: changed((service) => [balancerInput(service), hasFinalizer(service)]),
     watches: [watch(nodes, { wakes: () => balancers.outdated() })],
     reconcile: (service) => balancers.sync(service),
-    forget: (key) => balancers.forget(key),
+    gone: (key) => balancers.removeLeftover(key),
   });
 }
 
@@ -37,8 +37,8 @@ class ServiceBalancers {
   readonly #nodes: Lister<Node>;
   readonly #client: ResourceClient<Service>;
   readonly #events: EventRecorder;
-  /** the settings last applied to each load balancer, by the key of its Service */
-  readonly #known = new Map<string, { readonly input: string; readonly nodes: string }>();
+  /** each load balancer's settings, by the key of its Service. `nodes` is absent until they are applied */
+  readonly #known = new Map<string, { readonly service: Service; readonly nodes?: string }>();
 
   constructor({ client, informers, recorder }: ControllerContext, balancers: LoadBalancers) {
     this.#balancers = balancers;
@@ -48,7 +48,15 @@ class ServiceBalancers {
     this.#events = recorder('service-controller');
   }
 
-  forget(key: string): void {
+  has(key: string): boolean {
+    return this.#known.has(key);
+  }
+
+  /** Deletes the load balancer of a Service that was deleted without our finalizer. `uid` is that of its successor. */
+  async removeLeftover(key: string, uid?: string): Promise<void> {
+    const old = this.#known.get(key)?.service;
+    if (old === undefined || old.metadata?.uid === uid) return;
+    await this.#balancers.delete(old);
     this.#known.delete(key);
   }
 
@@ -58,12 +66,13 @@ class ServiceBalancers {
     return [...this.#known].flatMap(([key, known]) => {
       const { namespace, name } = splitKey(key);
       const service = this.#services.get(name, namespace);
-      return service && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
+      return service && known.nodes !== undefined && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
     });
   }
 
   async sync(service: Service): Promise<void> {
     try {
+      await this.removeLeftover(keyOf(service), service.metadata?.uid);
       if (wantsBalancer(service)) await this.#ensure(service);
       else await this.#remove(service);
     } catch (error) {
@@ -76,22 +85,24 @@ class ServiceBalancers {
   async #ensure(service: Service): Promise<void> {
     const key = keyOf(service);
     const current = nodesFor(service, this.#nodes.list());
-    const now = { input: balancerInput(service), nodes: nodeSetText(current) };
+    const now = { service, nodes: nodeSetText(current) };
     const known = this.#known.get(key);
-    if (known?.input === now.input) {
+    // `kubectl replace` drops the finalizer
+    const isNew = !hasFinalizer(service);
+    if (!isNew && known?.nodes !== undefined && balancerInput(known.service) === balancerInput(service)) {
       if (known.nodes === now.nodes) return;
       await this.#balancers.update(service, current);
       this.#known.set(key, now);
       this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
       return;
     }
-    const isNew = !hasFinalizer(service);
     if (isNew) {
       this.#recordEvent(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
       // add the finalizer first, so that deleting the Service cannot leave a load balancer behind
       const stillExists = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
       if (!stillExists) return;
     }
+    this.#known.set(key, { service });
     const status = await this.#balancers.ensure(service, current);
     const isChanged = await this.#writeStatus(service, status);
     this.#known.set(key, now);
