@@ -8,6 +8,7 @@ import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { createCriClient } from '../cri/client.ts';
+import { ProbeManager } from './probes/probe-manager.ts';
 import { startNode } from './testing/node.ts';
 
 const container = (command: string[], more = {}) => ({ name: 'c', image: 'app', command, ...more });
@@ -231,6 +232,22 @@ void t.test('a pod is admitted if it requires a label that its node has just rec
   t.equal(get('strays')?.status?.reason, 'NodeAffinity');
 });
 
+void t.test('a kubelet that has not read its Node yet refuses no pod for a missing label', async (t) => {
+  const { create, phase, server, kubelet, restart } = await startNode(t);
+  await kubelet.registered;
+  server.store.patch(nodes, '', 'n1', { metadata: { labels: { disk: 'ssd' } } }, '');
+  await restart(async () => {
+    server.intercept = (_, path) =>
+      path.startsWith('/api/v1/nodes') ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
+    create('fits', { nodeSelector: { disk: 'ssd' } });
+    create('plain');
+  });
+  await eventually('the pod without a selector runs', () => phase('plain') === 'Running');
+  server.intercept = () => undefined;
+  await eventually('the other pod is admitted or refused', () => ['Running', 'Failed'].includes(phase('fits')));
+  t.equal(phase('fits'), 'Running');
+});
+
 void t.test('a pod is accepted as soon as a taint is removed from its node', async (t) => {
   const { create, phase, server, kubelet } = await startNode(t, { statusUpdateMs: 3_600_000 });
   await kubelet.registered;
@@ -268,6 +285,19 @@ void t.test('a changed ConfigMap reaches the volumes of running pods', async (t)
   const file = join(dataDir, 'pods', get('a')?.metadata?.uid ?? '', 'volumes/v/a');
   server.store.update(configMaps, 'default', 'settings', settings('2'), '');
   await eventually('the file has the new content', async () => (await readFile(file, 'utf8')) === '2');
+});
+
+void t.test('the probes of a container end if it is removed while it runs', async (t) => {
+  const { create, phase, kubelet } = await startNode(t);
+  create('a', { containers: [container([], { readinessProbe: { exec: { command: ['true'] } } })] });
+  await eventually('the pod runs', () => phase('a') === 'Running');
+  const cri = createCriClient(kubelet.runtimeEndpoint);
+  t.teardown(() => cri.close());
+  const { id, podSandboxId } = (await cri.call('ListContainers', {})).containers[0]!;
+  const { calls } = t.capture(ProbeManager.prototype, 'forget', ProbeManager.prototype.forget);
+  await cri.call('RemovePodSandbox', { podSandboxId });
+  await eventually('its probes end', () => calls.some(({ args }) => args[0] === id));
+  t.pass();
 });
 
 void t.test('containers restart while no API server answers, and the restart is reported later', async (t) => {

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
@@ -169,7 +168,7 @@ class NodeKubelet implements Kubelet {
       this.#background(this.#checkHealth(), "cannot write the node's status"),
     );
     this.#cancelRefresh = clock.every(this.#options.volumeRefreshMs ?? volumeRefreshMsDefault, () => {
-      this.#refreshing ??= this.#refreshVolumes().finally(() => (this.#refreshing = undefined));
+      this.#refreshing ??= this.#workers.refreshVolumes().finally(() => (this.#refreshing = undefined));
     });
     log.info({ runtime: this.runtimeVersion, endpoint: this.runtimeEndpoint }, 'the kubelet is running');
   }
@@ -231,13 +230,6 @@ class NodeKubelet implements Kubelet {
     }
   }
 
-  async #refreshVolumes(): Promise<void> {
-    for (const pod of this.#podList()) {
-      if (this.#stopping) return;
-      if (isPodActive(pod)) await this.#actions.refreshVolumes(pod);
-    }
-  }
-
   #changedInRuntime(uid: string): void {
     if (this.#workers.has(uid)) this.#workers.wake(uid);
     // Once the informer has synced, a pod without a worker is unknown to the API server, so clean it up.
@@ -262,6 +254,7 @@ class NodeKubelet implements Kubelet {
     this.#podCidr = given;
     const request = { runtimeConfig: { networkConfig: { podCidr: given } } };
     const updated = this.#surroundings.runtime.cri.call('UpdateRuntimeConfig', request).then(() => this.#checkHealth());
+    updated.catch(() => (this.#podCidr = undefined)); // try again with the next status update
     this.#background(updated, 'cannot pass the pod CIDR to the runtime');
   }
 
@@ -382,7 +375,9 @@ class NodeKubelet implements Kubelet {
       runtimeNameFor: runtime.nameFor,
       lookAtNode: async (pod) => {
         const { node } = this.#agent;
-        if (node !== undefined && nodeFailure(pod, node)) await this.#agent.recheck();
+        if (nodeFailure(pod, node ?? nodeObject(this.#nodeInput())) === undefined) return;
+        if (node === undefined) throw new Error('the Node is not registered yet, so its labels are unknown');
+        await this.#agent.recheck();
       },
       admit: (pod, others) =>
         this.#services.housekeeping?.refusal ??

@@ -180,7 +180,7 @@ void t.test('a running pod’s volume follows its source, and keeps its files if
   settings = undefined;
   token = 'second';
   await refreshVolumes(context);
-  t.strictSame(warnings, ['configmap "settings" not found']);
+  t.strictSame(warnings, ['MountVolume.SetUp failed for volume "settings" : configmap "settings" not found']);
   t.equal(await readFile(join(folder, 'a'), 'utf8'), 'one');
   t.equal(await readFile(join(tokens, 'token'), 'utf8'), 'second');
   token = undefined;

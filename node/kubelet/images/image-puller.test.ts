@@ -33,3 +33,11 @@ void t.test('if a pull secret cannot be read, the pull continues without it', as
   } as never);
   t.strictSame(events, ['Pulling', 'FailedToRetrieveImagePullSecret', 'Pulled']);
 });
+
+void t.test('a name that the runtime refuses becomes the reason why the container waits', async (t) => {
+  const cri = { call: () => Promise.reject(new Error('invalid reference format')) };
+  await t.rejects(ensureImage({ cri, container: { image: 'my..app:1' } } as never), {
+    reason: 'ImageInspectError',
+    message: 'Failed to inspect image "my..app:1": invalid reference format',
+  });
+});

@@ -102,7 +102,9 @@ export async function ensureImage(context: PullContext): Promise<PulledImage> {
     );
   }
   const policy = pullPolicyOf(container);
-  const present = await cri.call('ImageStatus', { image: { image, annotations } });
+  const present = await cri.call('ImageStatus', { image: { image, annotations } }).catch((error: unknown) => {
+    throw new StartError('ImageInspectError', `Failed to inspect image "${image}": ${messageOf(error)}`);
+  });
   if (present.image && (policy !== 'Always' || isOffline)) {
     event('Normal', 'Pulled', `Container image "${image}" already present on machine`);
     return { ref: present.image.id, user: userOf(present.image), tookMs: undefined };

@@ -61,6 +61,10 @@ export interface PodRecord {
   readonly deletion: AbortController;
   /** true if a user has changed the pod since its volumes were refreshed */
   isEdited: boolean;
+  /** the refreshes of its volumes that are under way */
+  readonly refreshes: Set<Promise<void>>;
+  /** the containers that the runtime listed last time */
+  containerIds: readonly string[];
   admitted: boolean;
   failure: Failure | undefined;
   startTime: string | undefined;
@@ -113,6 +117,8 @@ export const newRecord = (uid: string): PodRecord => ({
   returned: undefined,
   deletion: new AbortController(),
   isEdited: false,
+  refreshes: new Set(),
+  containerIds: [],
   admitted: false,
   failure: undefined,
   startTime: undefined,

@@ -88,7 +88,6 @@ function targetIdOf(
 /** Performs the actions that the kubelet has planned for a pod, by calling the container runtime. */
 export class PodActions {
   readonly #options: PodActionsOptions;
-  readonly #background = new Set<Promise<void>>();
   readonly #stopper: ContainerStopper;
   readonly #closing = new AbortController();
 
@@ -140,14 +139,16 @@ export class PodActions {
     return earlier;
   }
 
-  /** Refreshes the pod's volumes. If a volume's source cannot be read, its old files stay until the next try. */
-  async refreshVolumes(pod: Pod): Promise<void> {
-    const { files, sources, node, log, csi } = this.#options;
-    const podDir = files.podDir(pod.metadata?.uid ?? '');
-    const warn = (error: string): void => {
-      log.debug({ pod: keyOf(pod), error }, 'could not update a volume');
-    };
-    await refreshVolumes({
+  /**
+   * Refreshes the pod's volumes. If a volume's source cannot be read, its old files stay until the next try.
+   * After `refreshMsMax` it resolves and the refresh continues in the background, because a CSI driver may hang.
+   */
+  async refreshVolumes(record: PodRecord, pod: Pod): Promise<void> {
+    const { files, sources, node, clock, csi, userNamespaces } = this.#options;
+    if (this.#closing.signal.aborted) return;
+    const podDir = files.podDir(record.uid);
+    const warn = (message: string): void => this.#eventsOf(pod)('Warning', 'FailedMount', message);
+    const context = {
       pod,
       podDir,
       standIns: files.standIns,
@@ -156,14 +157,16 @@ export class PodActions {
       podIps: reportedIps(pod),
       csi,
       warn,
-    });
-    await expandLocalVolumes(this.#options, pod, podDir).catch((error: unknown) => warn(messageOf(error)));
-    await this.#options.userNamespaces.giveFiles(pod);
-  }
-
-  refreshInBackground(record: PodRecord, pod: Pod): void {
+    };
     record.isEdited = false;
-    this.#run(() => this.refreshVolumes(pod), record.uid);
+    const refresh = refreshVolumes(context)
+      .then(() => userNamespaces.giveFiles(pod))
+      .then(() => expandLocalVolumes(this.#options, pod, podDir))
+      .then(() => csi?.refresh(pod, podDir))
+      .catch((error: unknown) => warn(messageOf(error)))
+      .finally(() => record.refreshes.delete(refresh));
+    record.refreshes.add(refresh);
+    await atMost(refreshMsMax, refresh, clock);
   }
 
   /** Unmounts the volumes of a pod that has ended. Rejects if a CSI driver cannot unmount one yet. */
@@ -291,7 +294,7 @@ export class PodActions {
       if (backsOff) record.restarts.set(container.name, nextBackoff(before, elapsedMs(clock), restartDelayMsMax));
     };
     try {
-      if (attempt > 0) await atMost(refreshMsMax, this.refreshVolumes(pod), clock);
+      if (attempt > 0) await this.refreshVolumes(record, pod);
       const because = sandbox?.annotations[simulatedBecauseAnnotation];
       const runtimeHandler = sandbox?.runtimeHandler ?? '';
       const sandboxConfig = await this.#sandboxConfig(pod, sandbox?.metadata.attempt ?? 0, runtimeHandler, because);
@@ -388,12 +391,10 @@ export class PodActions {
 
   #run(action: () => Promise<void>, uid: string): void {
     const { changed } = this.#options;
-    const work = action()
+    void action()
       .catch((error: unknown) => this.#pauseAfter(uid, error))
       .finally(() => {
-        this.#background.delete(work);
         if (!this.#closing.signal.aborted) changed(uid);
       });
-    this.#background.add(work);
   }
 }

@@ -55,8 +55,8 @@ export interface PodWorkersOptions {
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
 }
 
-/** The number of concurrent workers. At most one of them syncs a given pod at a time. */
-const workers = 64;
+/** At most one worker syncs a given pod. An image pull blocks its worker, so there are more than a node has pods. */
+const workers = 256;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
 const resizeRetryMs = 10_000;
@@ -160,6 +160,14 @@ export class PodWorkers {
     this.#queue.add(uid);
   }
 
+  /** Refreshes the volumes of all pods that still have processes, one pod at a time. */
+  async refreshVolumes(): Promise<void> {
+    for (const record of this.#records.values()) {
+      const { pod, finished, deleted, refreshes } = record;
+      if (pod && !finished && !deleted && refreshes.size === 0) await this.#options.actions.refreshVolumes(record, pod);
+    }
+  }
+
   #record(uid: string): PodRecord {
     const known = this.#records.get(uid);
     if (known) return known;
@@ -204,7 +212,7 @@ export class PodWorkers {
       if (unreported !== undefined) throw unreported;
       return;
     }
-    if (record.isEdited) this.#options.actions.refreshInBackground(record, pod);
+    if (record.isEdited) void this.#options.actions.refreshVolumes(record, pod);
     const imagesAtMs = await checkArrivedImages(record, cri, clock);
     const next = plan({
       pod,
@@ -272,6 +280,9 @@ export class PodWorkers {
     const { probes } = this.#options;
     const { pod } = record;
     const containers = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
+    const ids = observed.containers.map(({ id }) => id);
+    for (const id of record.containerIds) if (!ids.includes(id)) probes.forget(id);
+    record.containerIds = ids;
     for (const found of observed.containers) {
       const container = containers.find(({ name }) => name === found.metadata.name);
       if (!pod || !container || !isRunning(found)) {
@@ -357,6 +368,11 @@ export class PodWorkers {
     }
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);
+    if (pod?.status?.reason === 'Evicted' && isPodFinished(pod)) {
+      // the containers' files may be why the pod was evicted
+      for (const { id } of observed.containers)
+        await this.#options.actions.perform(record, observed, { type: 'remove-container', id });
+    }
     if (!isDeleting || unreported !== undefined) return;
     // check `deleted` again: a restore may have replaced the pod meanwhile, with the same uid
     if (!record.deleted && pod) {
@@ -372,7 +388,8 @@ export class PodWorkers {
   }
 
   async #forget(record: PodRecord, observed: ObservedPod): Promise<void> {
-    const { actions, files, probes, activity, log } = this.#options;
+    const { actions, files, activity, log } = this.#options;
+    await Promise.allSettled(record.refreshes); // a refresh would create the pod's folder again
     try {
       for (const action of planEnd({ pod: record.pod, observed, record }, 0, true).actions) {
         if (action.type !== 'stop-container') await actions.perform(record, observed, action);
@@ -383,7 +400,6 @@ export class PodWorkers {
       log.warn({ uid: record.uid, error: messageOf(error) }, 'could not clean up after a pod; trying again');
       throw error;
     }
-    probes.forgetPod(record.uid);
     activity?.probes.delete(record.uid);
     this.#records.delete(record.uid);
     this.#times.forget(record.uid);

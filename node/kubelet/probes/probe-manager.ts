@@ -113,11 +113,6 @@ export class ProbeManager {
     for (const worker of Object.values(watched?.workers ?? {})) worker.cancel();
   }
 
-  /** Stops all probes of a pod, also those of containers that the runtime no longer lists. */
-  forgetPod(uid: string): void {
-    for (const [id, { target }] of this.#watched) if (target.pod.metadata?.uid === uid) this.forget(id);
-  }
-
   stop(): void {
     for (const id of this.#watched.keys()) this.forget(id);
   }

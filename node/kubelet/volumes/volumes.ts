@@ -228,6 +228,9 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   return folder;
 }
 
+const failureText = ({ name }: Volume, error: unknown): string =>
+  `MountVolume.SetUp failed for volume "${name}" : ${messageOf(error)}`;
+
 /**
  * Prepares the volumes that containers mount, and returns their host paths by name. A volume that fails causes a
  * warning. It is omitted unless it still has files from an earlier call, as when its ConfigMap or Secret was deleted.
@@ -238,7 +241,7 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
     try {
       paths.set(volume.name, await prepareVolume(context, volume));
     } catch (error) {
-      context.warn(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`);
+      context.warn(failureText(volume, error));
       const folder = folderOf(context, volume);
       if (await hasFiles(folder)) paths.set(volume.name, folder);
     }
@@ -251,14 +254,12 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
  * A volume whose source was deleted keeps its files, with a warning. Volumes that are not mounted yet are skipped.
  */
 export async function refreshVolumes(context: VolumeContext): Promise<void> {
-  const { pod, podDir, csi } = context;
-  await csi?.refresh(pod, podDir).catch((error: unknown) => context.warn(messageOf(error)));
-  for (const volume of pod.spec?.volumes ?? []) {
+  for (const volume of context.pod.spec?.volumes ?? []) {
     if (!isMadeOfObjects(volume) || !(await hasFiles(folderOf(context, volume)))) continue;
     try {
       await prepareVolume(context, volume);
     } catch (error) {
-      context.warn(messageOf(error));
+      context.warn(failureText(volume, error));
     }
   }
 }

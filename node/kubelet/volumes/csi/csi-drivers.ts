@@ -6,7 +6,7 @@ import type { Node } from '../../../../api/types/core-v1.ts';
 import type { CSINode, CSINodeDriver } from '../../../../api/types/storage-v1.ts';
 import type { Clock } from '../../../../base/clock.ts';
 import type { Log } from '../../../../base/log.ts';
-import { isNotFound, messageOf } from '../../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../../client/api-errors.ts';
 import { csiNodes, nodes } from '../../../../client/resources.ts';
 import type { KubeClient } from '../../../../client/types.ts';
 import { repeat } from '../../housekeeping/repeat.ts';
@@ -76,6 +76,7 @@ export class CsiDrivers {
   #watchers: FSWatcher[] = [];
   /** true if the Node or CSINode may still list a removed driver; undefined until the kubelet knows its Node */
   #isUnpublished: boolean | undefined;
+  #nodeUid: string | undefined;
 
   constructor(options: CsiDriversOptions) {
     this.#options = options;
@@ -130,6 +131,9 @@ export class CsiDrivers {
     if (node === undefined) return;
     // a driver may have been removed while the kubelet was down
     this.#isUnpublished ??= node.metadata?.annotations?.[nodeIdAnnotation] !== undefined;
+    // a deleted Node takes its CSINode with it, and the kubelet registers a new one
+    if (node.metadata?.uid !== this.#nodeUid && this.#drivers.size > 0) this.#isUnpublished = true;
+    this.#nodeUid = node.metadata?.uid;
     for (const [path, stamp] of sockets) if (!this.#drivers.has(path)) await this.#register(path, stamp);
     if (this.#isUnpublished) await this.#publish();
     this.#isUnpublished = false;
@@ -164,13 +168,9 @@ export class CsiDrivers {
     await client.resource(nodes).patch(nodeName, 'merge', { metadata: { annotations, labels } });
     const spec = { drivers: all.map(csiNodeDriver) };
     const resource = client.resource(csiNodes);
-    try {
-      await resource.update({ ...(await resource.get(nodeName)), spec });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-      const owner = { apiVersion: 'v1', kind: 'Node', name: nodeName, uid: node()?.metadata?.uid ?? '' };
-      const made: CSINode = { metadata: { name: nodeName, ownerReferences: [owner] }, spec };
-      await resource.create(made);
-    }
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid: node()?.metadata?.uid ?? '' }];
+    const old = await ifFound(resource.get(nodeName));
+    const wanted: CSINode = { metadata: { ...old?.metadata, name: nodeName, ownerReferences }, spec };
+    await (old === undefined ? resource.create(wanted) : resource.update(wanted));
   }
 }
