@@ -49,3 +49,20 @@ void t.test(
     ]);
   },
 );
+
+void t.test('an image can be removed from a full disk', { skip: cannotMount }, async (t) => {
+  const layout = t.testdir();
+  const image = makeImage([['base']]);
+  await writeLayout(layout, [pointerTo(image, named('app'))], [image]);
+  const kuorum = `${process.execPath} bin/kuorum.cjs image`;
+  const script = `${mount} && ${kuorum} load "$1" && { cat /dev/zero > /mnt/filler; ${kuorum} remove app; }`;
+  const env = {
+    ...process.env,
+    HOME: '/mnt',
+    XDG_STATE_HOME: '/mnt',
+    KUORUM_IMAGES: '/mnt/store',
+    KUORUM_NO_BUILD: '1',
+  };
+  const { stdout } = await run('unshare', [...namespaces, 'sh', '-c', script, 'sh', layout], { env });
+  t.match(stdout, /Removed .*app/);
+});

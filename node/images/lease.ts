@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, stat, utimes } from 'node:fs/promises';
 import { machineTimeMs, sleep, systemClock } from '../../base/clock.ts';
 
 const renewMs = 2000;
@@ -19,20 +19,20 @@ export async function isHeld(path: string): Promise<boolean> {
   return lease !== undefined && untouchedMs(lease.mtimeMs) < staleMs;
 }
 
-async function take(path: string, owner: string): Promise<boolean> {
+/** The file stays empty, so that images can be removed from a full disk. */
+async function take(path: string): Promise<FileHandle | undefined> {
   try {
-    await writeFile(path, owner, { flag: 'wx' });
-    return true;
+    return await open(path, 'wx');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
   }
   const lease = await stat(path).catch(() => undefined);
-  if (lease === undefined || untouchedMs(lease.mtimeMs) < staleMs) return false;
+  if (lease === undefined || untouchedMs(lease.mtimeMs) < staleMs) return undefined;
   // if several processes notice a stale lease, only one can rename it
-  const aside = `${path}.${owner}`;
+  const aside = `${path}.${randomBytes(8).toString('hex')}`;
   await rename(path, aside).catch(() => {});
   await rm(aside, { force: true });
-  return false;
+  return undefined;
 }
 
 /**
@@ -41,8 +41,8 @@ async function take(path: string, owner: string): Promise<boolean> {
  * that it is alive. An owner that stalls until its lease expires may overlap with the next; `work` must allow that.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
-  const owner = randomBytes(8).toString('hex');
-  while (!(await take(path, owner))) await sleep(retryMs);
+  let file: FileHandle | undefined;
+  while ((file = await take(path)) === undefined) await sleep(retryMs);
   const stop = systemClock.every(renewMs, () => {
     const now = machineTimeMs(systemClock) / 1000;
     utimes(path, now, now).catch(() => {});
@@ -51,6 +51,8 @@ export async function withLease<T>(path: string, work: () => Promise<T>): Promis
     return await work();
   } finally {
     stop();
-    if ((await readFile(path, 'utf8').catch(() => '')) === owner) await rm(path, { force: true });
+    const [own, current] = await Promise.all([file.stat(), stat(path).catch(() => undefined)]);
+    await file.close();
+    if (own.ino === current?.ino) await rm(path, { force: true });
   }
 }

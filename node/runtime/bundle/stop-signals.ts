@@ -24,3 +24,7 @@ export function signalNumberOf(text: string): number {
   if (realTime !== null) return named.length + Number(realTime[1] ?? 0);
   return Math.max(0, named.indexOf(text.startsWith('SIG') ? text : `SIG${text}`));
 }
+
+/** Converts an image's stop signal to a form that `runc kill` accepts. */
+export const signalForRuntime = (text: string): string =>
+  text.includes('RTMIN') ? signalOf(signalNumberOf(text)) : text;

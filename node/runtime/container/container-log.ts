@@ -88,11 +88,12 @@ export class ContainerLog {
 
   async close(): Promise<void> {
     const time = rfc3339Micro(this.#clock.nowMs());
-    await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]);
-    await this.#next(async () => {
-      await this.#file?.close();
-      this.#file = undefined;
-    });
+    await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]).finally(() =>
+      this.#next(async () => {
+        await this.#file?.close();
+        this.#file = undefined;
+      }),
+    );
   }
 
   #append(entries: readonly Buffer[]): Promise<void> {

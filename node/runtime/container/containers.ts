@@ -10,7 +10,7 @@ import { containerState, namespaceMode, sandboxState } from '../../cri/types.ts'
 import type { ContainerConfig, LinuxContainerResources } from '../../cri/types.ts';
 import type { MachineLimits } from '../bundle/container-spec.ts';
 import { containerResources } from '../bundle/container-resources.ts';
-import { signalNumberOf, signalOf } from '../bundle/stop-signals.ts';
+import { signalForRuntime, signalNumberOf, signalOf } from '../bundle/stop-signals.ts';
 import type { OciProcess, OciResources } from '../bundle/spec.ts';
 import { isDigest } from '../../images/digest.ts';
 import type { StoredImage } from '../../images/image-store.ts';
@@ -197,7 +197,7 @@ export class Containers {
     if (graceMs > 0) {
       if (!running.isSignaled) {
         running.isSignaled = true;
-        await commands.kill(record.id, record.stopSignal);
+        await commands.kill(record.id, signalForRuntime(record.stopSignal));
       }
       const given = new AbortController();
       const graceOver = sleep(graceMs, clock, given.signal).catch(() => {});

@@ -121,11 +121,11 @@ export class SupervisedProcess {
     for (const pipe of this.#pipes) pipe.pause();
     for (const pipe of this.#pipes) pipe.destroy();
     await Promise.all(this.#pumps);
-    await this.#options.log.close();
+    await this.#options.log.close().catch(this.#options.onLogError);
   }
 
   async #follow(): Promise<Ending> {
-    const { folder, log, onExit } = this.#options;
+    const { folder, log, onExit, onLogError } = this.#options;
     const allRead = Promise.all(this.#pumps);
     const { signal } = this.#released;
     const known = linkedAbort([signal]).controller;
@@ -140,7 +140,7 @@ export class SupervisedProcess {
     if (signal.aborted) return new Promise(() => {});
     if (existsSync(join(folder, 'exit'))) markSeen(folder);
     await allRead;
-    await log.close();
+    await log.close().catch(onLogError);
     return endingIn(folder);
   }
 

@@ -224,8 +224,9 @@ export class Sandboxes {
   }
 
   async #removeCgroup(cgroup: string): Promise<void> {
+    if (!cgroup.startsWith(`${ownCgroup}/`)) return; // the kubelet has created it, with the pod's limits
     await this.#options.cgroups.removeEmpty(cgroup);
-    if (cgroup.startsWith(`${ownCgroup}/`)) await this.#options.cgroups.removeEmpty(ownCgroup);
+    await this.#options.cgroups.removeEmpty(ownCgroup);
   }
 
   async #releaseNamespaces(id: string, ips: readonly string[]): Promise<void> {
