@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -9,6 +10,8 @@ import type { Read, RecordReader } from './read-records.ts';
 export interface Position {
   /** the file's inode, which identifies it even after a rotation has renamed it */
   readonly file: number;
+  /** a hash of the file's first line, because a truncated file keeps its inode */
+  readonly head?: string | undefined;
   readonly offset: number;
   /** the wall-clock time of the last read */
   readonly atMs: number;
@@ -31,20 +34,27 @@ export interface Chunk {
 }
 
 const chunkBytesMax = 256 * 1024;
+const headBytesMax = 256;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
-function readAt(path: string, offset: number): Buffer {
+function readAt(path: string, offset: number, length = chunkBytesMax): Buffer {
   if (path.endsWith(compressed)) {
-    return gunzipSync(readFileSync(path)).subarray(offset, offset + chunkBytesMax);
+    return gunzipSync(readFileSync(path)).subarray(offset, offset + length);
   }
   const file = openSync(path, 'r');
   try {
-    const bytes = Buffer.alloc(chunkBytesMax);
-    return bytes.subarray(0, readSync(file, bytes, 0, chunkBytesMax, offset));
+    const bytes = Buffer.alloc(length);
+    return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
   } finally {
     closeSync(file);
   }
+}
+
+function headOf(path: string): string | undefined {
+  if (path.endsWith(compressed) || find(path) === undefined) return undefined;
+  const [line = ''] = readAt(path, 0, headBytesMax).toString('latin1').split('\n');
+  return createHash('sha1').update(line).digest('base64');
 }
 
 interface Place {
@@ -57,15 +67,17 @@ interface Place {
  * Returns where reading continues. Since the last read, rotations may have renamed and then compressed a container's
  * log file. A component's log is rotated differently: it is copied and then truncated.
  */
-function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
+function placeOf(parts: readonly string[], { file, head, offset, atMs }: Position): Place {
+  const startsAlike = (each: string): boolean => offset === 0 || head === undefined || head === (headOf(each) ?? head);
   const fits = (each: string): boolean => {
     const found = find(each);
-    return found?.ino === file && (found.size >= offset || each.endsWith(compressed));
+    return found?.ino === file && (found.size >= offset || each.endsWith(compressed)) && startsAlike(each);
   };
   const same = parts.find(fits);
   if (same !== undefined) return { path: same, offset };
   const successor = partsSince(parts.slice(0, -1), atMs)[0];
-  return successor === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: successor, offset };
+  if (successor !== undefined && startsAlike(successor)) return { path: successor, offset };
+  return { path: successor ?? parts[0] ?? '', offset: 0, hasGap: true };
 }
 
 /** Reads from `position`, which defaults to the start of the oldest file. Returns undefined if nothing is new. */
@@ -81,7 +93,7 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
     const bytes = readAt(path, offset);
     if (bytes.length === 0) continue;
     const isEnd = path !== log.path && bytes.length < chunkBytesMax;
-    return { bytes, isEnd, from: { file: found.ino, offset, atMs: nowMs }, hasGap };
+    return { bytes, isEnd, from: { file: found.ino, head: headOf(path), offset, atMs: nowMs }, hasGap };
   }
   return undefined;
 }

@@ -6,9 +6,10 @@ import { systemClock } from '../../../base/clock.ts';
 import { createLog, setStderrPath } from '../../../base/log.ts';
 import { systemRandom } from '../../../base/random.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
 import { logFileOf } from '../../processes/processes.ts';
 import { loadState } from '../../state/layout/state.ts';
-import { adminClient } from '../../state/pki/admin-client.ts';
+import { renewedPair } from '../../state/pki/renewed-pair.ts';
 import { Collector } from './collector.ts';
 import { EventFeed } from './event-feed.ts';
 import { exportSettingsOf } from './export-settings.ts';
@@ -27,7 +28,11 @@ async function run(dataDir: string, signal: AbortSignal): Promise<void> {
   if (settings === undefined) return;
   setStderrPath(logFileOf(layout, 'front'));
   const log = createLog('front').child({ part: 'log export' });
-  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-log-export');
+  const client = createKubeClient({
+    servers: [layout.balancerUrl],
+    ...(await renewedPair(layout, 'admin', log, 'ca')),
+    userAgent: 'kuorum-log-export',
+  });
   const file = join(layout.logDir, 'exported.json');
   const progress = progressIn(file);
   const collector = new Collector(settings, systemClock, systemRandom);
