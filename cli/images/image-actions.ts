@@ -72,6 +72,7 @@ export async function load(sources: readonly string[]): Promise<void> {
   await withStore(async (store) => {
     warnAboutOwnership(store);
     warnAboutSudo();
+    if (clusters.length > 0) await stopSharingRemoved(store);
     for (const text of sources) {
       const source = await openSource(text);
       if (clusters.length === 0) await loadInto(store, source);
@@ -85,9 +86,9 @@ export async function loadShared(name: string): Promise<void> {
   await withStore((store) => store.load(process.stdin, name || undefined));
 }
 
-async function stopSharing(images: readonly NamedImage[]): Promise<void> {
+async function stopSharingRemoved(store: ImageStore): Promise<void> {
   const clusters = linkedClusters(warn);
-  if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
+  if (clusters.length > 0) (await import('./share-image.ts')).shareOnly(clusters, await store.list());
 }
 
 /** Shows the progress of a pull in one line of the terminal. The returned function clears that line. */
@@ -156,7 +157,7 @@ export async function remove(references: readonly string[]): Promise<void> {
       if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);
       if (images.findIndex((other) => other?.id === image.id) < i) continue;
       await store.remove(image.id);
-      await stopSharing([image]);
+      await stopSharingRemoved(store);
       print(`Removed ${nameOf(image)}`);
     }
   });
@@ -167,7 +168,7 @@ export async function prune({ all = false }: { all?: boolean }): Promise<void> {
   await withStore(async (store) => {
     const before = await store.usedBytes();
     const pruned = await store.prune({ all });
-    await stopSharing(pruned);
+    await stopSharingRemoved(store);
     for (const image of pruned) print(`Removed ${nameOf(image)}`);
     const freed = Math.max(0, before - (await store.usedBytes()));
     print(`Removed ${counted(pruned.length, 'image')}, which frees ${sizeText(freed)}`);

@@ -43,6 +43,7 @@ const isArchives = list(
   1000,
 );
 const listMs = 30_000;
+const retryMs = 300_000;
 const loadMs = 1_800_000;
 
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
@@ -134,20 +135,20 @@ async function load(stream: Socket, { alias }: Archive): Promise<void> {
 /** Fetches the archives of other machines, one after another. */
 export class ImageFetcher {
   readonly #host: Host;
-  /** the keys of the machines whose archives we have listed since they last connected */
-  readonly #asked = new Set<string>();
+  /** when to ask each machine again, by its key. Infinity if we have all its archives */
+  readonly #askAtMs = new Map<string, number>();
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  /** Fetches the archives of each machine that has connected since we last asked it. */
+  /** Fetches the archives of each machine that has connected since we last asked it, and retries failed ones. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     for (const machine of otherMachines(link.table)) {
-      if (!link.isUp(machine)) this.#asked.delete(machine.key);
-      else if (!this.#asked.has(machine.key)) await this.fetchFrom(machine);
+      if (!link.isUp(machine)) this.#askAtMs.delete(machine.key);
+      else if ((this.#askAtMs.get(machine.key) ?? 0) <= systemClock.monotonicMs()) await this.fetchFrom(machine);
     }
   }
 
@@ -161,7 +162,7 @@ export class ImageFetcher {
     const { link, layout } = this.#host;
     if (layout().nodes.length === 0) return;
     const archives = checked(isArchives, await link.call(machine, { service: 'images' }, listMs));
-    this.#asked.add(machine.key);
+    this.#askAtMs.set(machine.key, Infinity);
     let fault: Error | undefined;
     for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
       const loaded = loadedAt(layout());
@@ -171,6 +172,7 @@ export class ImageFetcher {
         noteLoaded(layout(), archive);
         fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {
+        this.#askAtMs.set(machine.key, systemClock.monotonicMs() + retryMs);
         fault = new Error(`${archive.names.join(', ')}: ${messageOf(error)}`);
       }
     }
