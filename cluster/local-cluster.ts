@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { removeOrEmpty } from '../base/files/data-folder.ts';
@@ -9,13 +9,13 @@ import { UserError, messageOf } from '../base/user-error.ts';
 import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
 import { isCutOff, setCutOff } from './processes/faults/cut-off.ts';
-import { allReplicas, isOfCluster } from './state/layout/layout.ts';
+import { allReplicas, fleetName, isOfCluster } from './state/layout/layout.ts';
 import type { Layout } from './state/layout/layout.ts';
 import { findState, loadState } from './state/layout/state.ts';
 import type { ReportProgress } from './members/set-aside.ts';
 import { clockWarning } from './state/pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
-import { isInFleet, setHalt } from './processes/fleet.ts';
+import { haltsFile, isInFleet, setHalt } from './processes/fleet.ts';
 import type { Halt } from './processes/fleet.ts';
 import { checkRunFiles, everyComponent, linesOfLastRun, stateOf } from './processes/processes.ts';
 import type { ComponentState } from './processes/processes.ts';
@@ -133,6 +133,7 @@ export class Cluster {
   async stop(names: readonly string[] = everyComponent(this.layout).reverse(), graceMs?: number): Promise<void> {
     const processes = names.filter((name) => !this.#halt(name, 'stopped'));
     if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
+    if (processes.includes(fleetName)) rmSync(haltsFile(this.layout), { force: true }); // all nodes start with it again
   }
 
   /**

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { growHeapSlowly } from '../../base/system/heap-growth.ts';
@@ -37,6 +37,15 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
 
+/** The process keeps the working directory of `kuorum up`. If that is deleted, Node.js cannot start a thread. */
+function leaveDeletedFolder(): void {
+  try {
+    realpathSync.native('.');
+  } catch {
+    process.chdir('/');
+  }
+}
+
 /**
  * Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. A node with
  * its own namespaces also ends if its folder was deleted, because only new namespaces can mount a new one.
@@ -45,6 +54,7 @@ function folderGuard(layout: Layout, realNode?: NodePlace): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((resolve) => {
     cancel = systemClock.every(folderCheckMs, () => {
+      leaveDeletedFolder();
       if (!existsSync(layout.stateFile))
         resolve(new Error(`${layout.stateFile} was deleted, so this cluster no longer exists`));
       else if (realNode && !existsSync(runtimeFolder))

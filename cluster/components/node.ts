@@ -12,6 +12,7 @@ import { kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts
 import { clusterDomain } from '../state/layout/layout.ts';
 import type { Layout, NodePlace } from '../state/layout/layout.ts';
 import { loopbacksFor } from '../state/layout/loopbacks.ts';
+import { UserError } from '../../base/user-error.ts';
 import { machineAddresses } from '../state/layout/machine-addresses.ts';
 import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { kubeletServerOf } from './kubelet-server-of.ts';
@@ -28,6 +29,8 @@ const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, ad
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
   const { runtimeForNode } = await import('../processes/runtime/choose-runtime.ts');
   const runtime = await runtimeForNode(layout, node);
+  if (runtime.endpoint === 'oci')
+    throw new UserError('the check for real containers failed when this node was started; start it again');
   if (runtime.note !== undefined) log.warn({}, runtime.note);
   const own = runtime.endpoint.startsWith('unix:') ? machineAddresses(node.podCidr) : [];
   return {

@@ -9,7 +9,9 @@ import { namespacesOf } from '../../processes/real-nodes.ts';
 import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 
 const checkMs = 2000;
+/** After this many failures, the next try waits for `pauseMs`. pasta fails while the machine has no network. */
 const failuresMax = 3;
+const pauseMs = 300_000;
 /** If pasta or slirp4netns has run this long, it is known to work, so its exit does not count toward `failuresMax`. */
 const provenMs = 60_000;
 
@@ -33,6 +35,7 @@ export class Uplink {
   #child: ChildProcess | undefined;
   #pid: number | undefined;
   #failures = 0;
+  #pausedUntilMs = 0;
 
   constructor(layout: Layout, log: Log) {
     this.#layout = layout;
@@ -53,7 +56,7 @@ export class Uplink {
   #follow(): void {
     const outer = namespacesOf(this.#layout).initOf('outer');
     const { pid } = outer;
-    if (pid === this.#pid || this.#failures >= failuresMax) return;
+    if (pid === this.#pid || systemClock.monotonicMs() < this.#pausedUntilMs) return;
     this.#child?.stdin?.end();
     this.#pid = pid;
     if (pid === undefined) return;
@@ -62,7 +65,7 @@ export class Uplink {
     const plans = planUplink({ pid, isRoot: process.getuid?.() === 0, hasIpv6 });
     const plan = plans[this.#failures % plans.length];
     if (plan === undefined) {
-      this.#failures = failuresMax; // give up, so that the message is logged only once
+      this.#pausedUntilMs = Infinity; // give up, so that the message is logged only once
       this.#log.info({}, uplinkMissing());
       return;
     }
@@ -87,7 +90,8 @@ export class Uplink {
       // the exit is expected if the namespace is gone. Otherwise the next check restarts the program
       if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
-      if (systemClock.monotonicMs() - startedMs < provenMs) this.#failures++;
+      const nowMs = systemClock.monotonicMs();
+      if (nowMs - startedMs < provenMs && ++this.#failures % failuresMax === 0) this.#pausedUntilMs = nowMs + pauseMs;
       const last = stderrTail.trim().split('\n').at(-1) ?? '';
       this.#log.warn({ code }, `${words[0]} ended, so pods cannot send UDP or ICMP outside the cluster: ${last}`);
     });

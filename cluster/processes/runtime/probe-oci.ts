@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { startTimer } from '../../../base/clock.ts';
 import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { messageOf } from '../../../base/user-error.ts';
@@ -21,6 +22,7 @@ export type OciProbe =
     };
 
 const outputLengthMax = 500;
+const failureKeptMs = 30_000;
 
 async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> {
   const { file, flags } = ownProgram();
@@ -34,11 +36,17 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   return JSON.parse(report) as TrialReport;
 }
 
-/** Caches the probe's result by IP families, so that this process probes only once for all nodes that it starts. */
+/** Caches a successful probe by IP families, so that this process probes only once for all nodes that it starts. */
 const trials = new Map<string, Promise<TrialReport>>();
 function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
-  const trial = trials.get(families.join()) ?? trialInNode(families);
-  trials.set(families.join(), trial);
+  const key = families.join();
+  const known = trials.get(key);
+  if (known !== undefined) return known;
+  const trial = trialInNode(families);
+  trials.set(key, trial);
+  // a failure may be temporary, and the balancer restarts nodes for as long as the cluster runs
+  const forgetSoon = (): unknown => startTimer(failureKeptMs, () => trials.delete(key), false);
+  trial.then(({ runtime }) => runtime ?? forgetSoon(), forgetSoon);
   return trial;
 }
 

@@ -9,6 +9,8 @@ const root =
     : dirname(fileURLToPath(new URL('../../../package.json', import.meta.url)));
 const installed = join(root, 'bin', 'run-bundle.cjs');
 const fromSources = join(root, 'cli', 'main.ts');
+/** Each component has its own heap flags, which the processes that it starts must not inherit. */
+const heapFlag = /^--(no-memory-reducer|optimize-for-size|max-semi-space-size=1)$/;
 
 export interface OwnProgram {
   readonly file: string;
@@ -24,7 +26,8 @@ export interface OwnProgram {
 export function ownProgram(): OwnProgram {
   const started = process.argv[1] ?? '';
   const isKuorum = started === installed || started === fromSources;
-  return isKuorum ? { file: started, flags: process.execArgv } : { file: installed, flags: [] };
+  const flags = process.execArgv.filter((flag) => !heapFlag.test(flag));
+  return isKuorum ? { file: started, flags } : { file: installed, flags: [] };
 }
 
 /**
