@@ -189,10 +189,10 @@ export class PriorityLevel {
 
   #enqueue(queue: Queue, request: SeatRequest): Promise<(() => void) | Rejection> {
     if (queue.waiting.length === 0 && queue.executing === 0) {
-      // raise an idle queue's `virtualWork` to the minimum of the active queues, so that idling earns it no priority
+      // an idle queue starts level with the active ones: it earns nothing by idling, and owes nothing for earlier work
       const active = this.#queues.filter(({ waiting, executing }) => waiting.length > 0 || executing > 0);
       const least = active.reduce((min, { virtualWork }) => Math.min(min, virtualWork), Infinity);
-      if (least !== Infinity) queue.virtualWork = Math.max(queue.virtualWork, least);
+      queue.virtualWork = least === Infinity ? 0 : least;
     }
     return new Promise((resolve) => {
       const leave = (): boolean => {
