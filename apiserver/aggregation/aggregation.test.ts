@@ -137,14 +137,14 @@ const reasonIs = (server: TestServer, reason: string): Promise<void> =>
   eventually(`the reason is ${reason}`, async () => (await conditionOf(server))?.reason === reason);
 
 /** Writes the EndpointSlice directly to the store, because the API refuses loopback addresses. */
-async function publish(store: EtcdClient, port: number, ready: boolean): Promise<void> {
+async function publish(store: EtcdClient, port: number, ready: boolean, dead: string[] = []): Promise<void> {
   const metadata = { name: 'ext-1', namespace: 'default', uid: 'u', labels: { 'kubernetes.io/service-name': 'ext' } };
   const value = encodeForStore({
     kind: 'EndpointSlice',
     apiVersion: 'discovery.k8s.io/v1',
     metadata,
     addressType: 'IPv4',
-    endpoints: [{ addresses: ['127.0.0.1'], conditions: { ready } }],
+    endpoints: [...dead, '127.0.0.1'].map((address) => ({ addresses: [address], conditions: { ready } })),
     ports: [{ name: '', port, protocol: 'TCP' }],
   });
   const key = '/registry/endpointslices/default/ext-1';
@@ -218,6 +218,13 @@ void t.test('the API server aggregates an extension API server', async (t) => {
     await publish(store, extension.port, true);
     await reasonIs(server, 'FailedDiscoveryCheck');
     extension.fails = false;
+    for (let i = 0; i < 2; i++) {
+      await publish(store, extension.port, false);
+      await reasonIs(server, 'MissingEndpoints');
+      await publish(store, extension.port, true, ['127.0.0.2', '127.0.0.3']);
+      await eventually('the check ends', async () => (await conditionOf(server))?.reason !== 'MissingEndpoints');
+      t.equal((await conditionOf(server))?.reason, 'Passed', 'one working endpoint is enough');
+    }
     extension.floods = true;
     await publish(store, extension.port, false);
     await publish(store, extension.port, true);

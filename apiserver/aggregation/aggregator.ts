@@ -29,6 +29,7 @@ const resource = 'apiservices';
 const pollMs = 500;
 const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
+const checkedEndpointsMax = 5;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /**
@@ -220,21 +221,28 @@ export class Aggregator {
     }
   }
 
+  async #discover(remote: RemoteService, host: string): Promise<ResourceInfo[]> {
+    const url = `https://${host}/apis/${remote.group}/${remote.version}`;
+    try {
+      const { code, text } = await this.#get(remote, url);
+      if (code < 200 || code >= 300) throw new Error(`bad status from ${url}: ${code}`);
+      return resourcesOf(remote, JSON.parse(text));
+    } catch (error) {
+      throw new Error(`failing or missing response from ${url}: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
   async #check(remote: RemoteService): Promise<{ condition: APIServiceCondition; resources?: ResourceInfo[] }> {
     const { store, egress } = this.#options;
     const failed = (reason: string, message: string): { condition: APIServiceCondition } => ({
       condition: { type: 'Available', status: 'False', reason, message },
     });
-    let url = '';
     try {
-      const host = await endpointOf(store, egress, remote);
-      url = `https://${host}/apis/${remote.group}/${remote.version}`;
-      const { code, text } = await this.#get(remote, url);
-      if (code < 200 || code >= 300) {
-        const why = `failing or missing response from ${url}: bad status from ${url}: ${code}`;
-        return failed('FailedDiscoveryCheck', why);
-      }
-      const resources = resourcesOf(remote, JSON.parse(text));
+      // one working endpoint is enough, because the pods of a dead node stay ready for a while
+      const hosts = await Promise.all(
+        Array.from({ length: checkedEndpointsMax }, (_, i) => endpointOf(store, egress, remote, i)),
+      );
+      const resources = await Promise.any([...new Set(hosts)].map((host) => this.#discover(remote, host)));
       return {
         condition: { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' },
         resources,
@@ -243,8 +251,7 @@ export class Aggregator {
       // Do not mark the extension API server unavailable just because we are stopping or cannot read our store.
       if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
-      const why = messageOf(error);
-      return failed('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
+      return failed('FailedDiscoveryCheck', messageOf(error instanceof AggregateError ? error.errors[0] : error));
     }
   }
 

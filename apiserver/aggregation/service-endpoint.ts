@@ -21,11 +21,15 @@ export class NoEndpoint extends Error {
 
 const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
-/** Returns `host:port` of an endpoint. Throws NoEndpoint, or DialRefused if `egress` forbids all ready endpoints. */
+/**
+ * Returns `host:port` of the ready endpoint number `index`, or of a random one. Throws NoEndpoint, or DialRefused if
+ * `egress` forbids all ready endpoints.
+ */
 export async function endpointOf(
   store: ObjectStore,
   egress: Egress,
   { namespace, service: name, port }: Pick<RemoteService, 'namespace' | 'service' | 'port'>,
+  index?: number,
 ): Promise<string> {
   const service = (await store.get('', 'services', namespace, name)) as unknown as Service | undefined;
   if (service === undefined) {
@@ -43,7 +47,8 @@ export async function endpointOf(
   }
   const portName = known.name ?? '';
   const ready = readyEndpoints(slices, portName);
-  const start = systemRandom.below(Math.max(1, ready.length));
+  const count = Math.max(1, ready.length);
+  const start = (index ?? systemRandom.below(count)) % count;
   const chosen = await callableEndpoint(ready, namespace, egress, start);
   if (chosen === undefined) {
     const message = `endpointslices for service/${name} in "${namespace}" have no addresses with port name "${portName}"`;

@@ -2,6 +2,7 @@
  * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
  * deleted, this controller first deletes its custom objects.
  */
+import pLimit from 'p-limit';
 import { conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -25,10 +26,11 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 const group = 'apiextensions.k8s.io';
 const resource = 'customresourcedefinitions';
 const readyPollMs = 1_000;
-/** how often to check whether the objects of a deleted definition still wait for finalizers */
-const cleanupPollMs = 1_000;
+/** the delay after a failure, and while the objects of a deleted definition wait for finalizers */
+const retryMs = 1_000;
 /** the limit of concurrent deletes */
 const parallelDeletes = 8;
+const parallelCleanups = 5;
 
 export interface DefinitionControllerOptions {
   readonly storage: Storage;
@@ -50,6 +52,9 @@ const othersOfGroup = (
 export class DefinitionController {
   readonly #options: DefinitionControllerOptions;
   readonly #abort = new AbortController();
+  /** the clean-ups of deleted definitions that are under way, by uid */
+  readonly #cleanups = new Map<string, Promise<void>>();
+  readonly #limit = pLimit(parallelCleanups);
   #running: Promise<void> | undefined;
   #wake: () => void = () => {};
 
@@ -65,6 +70,7 @@ export class DefinitionController {
     this.#abort.abort(new Error('the server is stopping'));
     this.#wake();
     await this.#running;
+    await Promise.all(this.#cleanups.values());
   }
 
   async #run(): Promise<void> {
@@ -104,46 +110,60 @@ export class DefinitionController {
     let again: number | undefined;
     for (const definition of all) {
       try {
-        if (await this.#sync(definition, all, gatePass)) again = cleanupPollMs;
+        await this.#sync(definition, all, gatePass);
       } catch (error) {
-        // A restore may refuse the clean-up without changing the definition, so no event would wake us.
-        if (definition.metadata?.deletionTimestamp !== undefined) again = cleanupPollMs;
-        if (error instanceof StatusError && (error.code === 404 || error.code === 409)) continue;
-        const { name } = definition.metadata ?? {};
-        this.#options.log.warn(
-          { name, err: error },
-          'could not update the status of a custom resource definition; trying again',
-        );
-        again = cleanupPollMs;
+        if (this.#report(definition, error)) again = retryMs;
       }
     }
     return again;
   }
 
-  /** Returns true if the definition needs another check. */
+  /** Logs an error. Returns false if it only means that the definition has changed. */
+  #report({ metadata }: CustomResourceDefinition, error: unknown): boolean {
+    if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return false;
+    const text = 'could not update the status of a custom resource definition; trying again';
+    this.#options.log.warn({ name: metadata?.name, err: error }, text);
+    return true;
+  }
+
+  /** Finalizes a definition in the background, so that its objects and its webhook do not delay other definitions. */
+  #startCleanup(definition: CustomResourceDefinition, now: string, gatePass: GatePass): void {
+    const { uid = '', finalizers } = definition.metadata ?? {};
+    if (this.#cleanups.has(uid) || !finalizers?.includes(cleanupFinalizer)) return;
+    const { signal } = this.#abort;
+    const cleanUp = async (): Promise<void> => {
+      await this.#limit(() => (signal.aborted ? undefined : this.#finalize(definition, now, gatePass))).catch(
+        (error: unknown) => this.#report(definition, error),
+      );
+      await sleep(retryMs, this.#options.clock, signal).catch(() => {});
+      this.#cleanups.delete(uid);
+      this.#wake();
+    };
+    this.#cleanups.set(uid, cleanUp());
+  }
+
   async #sync(
     definition: CustomResourceDefinition,
     all: CustomResourceDefinition[],
     gatePass: GatePass,
-  ): Promise<boolean> {
+  ): Promise<void> {
     const now = rfc3339(this.#options.clock.nowMs());
     const named = areNamesAccepted(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
     if (named !== undefined) {
       // The rest of this pass must see these names as taken, even if our write conflicts with another server's.
       all[all.indexOf(definition)] = { ...definition, status: named };
       await this.#writeStatus(definition, named);
-      return false;
+      return;
     }
-    if (definition.metadata?.deletionTimestamp !== undefined) return this.#finalize(definition, now, gatePass);
+    if (definition.metadata?.deletionTimestamp !== undefined) return this.#startCleanup(definition, now, gatePass);
     const approval = approvalCondition(definition);
     const known = conditionOf(definition, approval?.type ?? '');
     if (approval !== undefined && (known?.status !== approval.status || known.message !== approval.message)) {
       await this.#writeStatus(definition, withCondition(definition.status, approval, now));
-      return false;
+      return;
     }
     const established = withEstablished(definition, now);
     if (established !== undefined) await this.#writeStatus(definition, established);
-    return false;
   }
 
   async #writeStatus(
@@ -160,21 +180,19 @@ export class DefinitionController {
     )) as unknown as CustomResourceDefinition;
   }
 
-  async #finalize(definition: CustomResourceDefinition, now: string, gatePass: GatePass): Promise<boolean> {
-    if (!definition.metadata?.finalizers?.includes(cleanupFinalizer)) return false;
+  async #finalize(definition: CustomResourceDefinition, now: string, gatePass: GatePass): Promise<void> {
     let current = definition;
     let ended = { reason: 'NeverEstablished', message: 'resource was never established' };
     if (isTrue(definition, 'Established')) {
       const progress = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' };
       const marked = withCondition(current.status, { type: 'Terminating', status: 'True', ...progress }, now);
       current = await this.#writeStatus(current, marked);
-      if ((await this.#deleteInstances(current, gatePass)) > 0) return true;
+      if ((await this.#deleteInstances(current, gatePass)) > 0) return;
       ended = { reason: 'InstanceDeletionCompleted', message: 'removed all instances' };
     }
     const status = withCondition(current.status, { type: 'Terminating', status: 'False', ...ended }, now);
     const finalizers = (current.metadata?.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
     await this.#writeStatus(current, status, { ...current.metadata, finalizers });
-    return false;
   }
 
   /** Deletes the objects of a definition. Returns the number of remaining ones, which wait for finalizers. */

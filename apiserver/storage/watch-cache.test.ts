@@ -1,6 +1,9 @@
 import t from 'tap';
 import type { Test } from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
+import { nextTurn } from '../../base/time/slices.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from './memory-etcd.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { WatchCache } from './watch-cache.ts';
@@ -134,4 +137,49 @@ void t.test('the cache logs only one warning if its initial list fails repeatedl
   const warnings: object[] = [];
   await startCache(t, { client: { ...etcd, range }, log: { ...silentLog, warn: (fields) => warnings.push(fields) } });
   t.strictSame(warnings, [{ prefix, error: 'denied' }]);
+});
+
+async function storeWithObject() {
+  const client = new MemoryEtcd().client();
+  const value = new TextEncoder().encode('{"kind":"ConfigMap"}');
+  await client.write({ guards: [], operations: [{ put: { key: `${prefix}a`, value } }] });
+  return client;
+}
+
+void t.test('an object that could not be decrypted returns once its key is known', async (t) => {
+  const client = await storeWithObject();
+  const range = client.range.bind(client);
+  let unreadable: string | undefined = 'no matching key';
+  client.range = async (request) => {
+    const page = await range(request);
+    return { ...page, kvs: page.kvs.map((kv) => ({ ...kv, unreadable })) };
+  };
+  const cache = await startCache(t, { client });
+  let resets = 0;
+  cache.subscribe({ event: () => {}, reset: () => resets++ });
+  cache.age();
+  await nextTurn();
+  t.ok(cache.unreadable(prefix) && resets === 0, 'watches continue while the object stays unreadable');
+  unreadable = undefined;
+  cache.age();
+  await eventually('the cache has the object', () => cache.get(`${prefix}a`) !== undefined);
+  t.equal(cache.unreadable(prefix), undefined);
+});
+
+void t.test('a cache whose conversion keeps failing spends a small part of its time on tries', async (t) => {
+  const clock = new TestClock();
+  let busyMs = 0;
+  const fromStored = (): Promise<never> => {
+    busyMs += 100;
+    return new Promise((_, reject) => clock.after(100, () => reject(new Error('refused'))));
+  };
+  const codec = { fromStored } as unknown as ObjectCodec;
+  const cache = new WatchCache({ prefix, client: await storeWithObject(), clock, codec });
+  cache.start();
+  t.teardown(() => cache.stop());
+  for (let step = 0; step < 600; step++) {
+    await nextTurn();
+    clock.advance(100);
+  }
+  t.ok(busyMs >= 500 && busyMs <= 6000, `${busyMs} ms of a minute`);
 });

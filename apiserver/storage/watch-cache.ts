@@ -23,6 +23,7 @@ import { PageReader } from './page-reader.ts';
 /** How many recent events each resource's cache keeps, so that watches can resume. */
 const watchCacheEventsMax = 10_000;
 const retryDelayMs = 200;
+const retryDelayMsMax = 10_000;
 const progressRetryMs = 100;
 /** A batch of events above this size is decoded in time slices, so that it does not block the event loop. */
 const longBatchBytes = 1024 * 1024;
@@ -163,9 +164,19 @@ export class WatchCache {
     return this.#ring.since(revision);
   }
 
-  /** See `EventRing.age`. */
+  /** Call it periodically. See `EventRing.age`. */
   age(): void {
     this.#ring.age();
+    this.#retryUnreadable().catch(() => {}); // the object is still unreadable
+  }
+
+  /** Lists again if an object has become readable, because its encryption key was added to the configuration. */
+  async #retryUnreadable(): Promise<void> {
+    const [key] = this.#unreadable.keys();
+    if (key === undefined) return;
+    const { kvs } = await this.#pages.read({ key, rangeEnd: `${key}\0`, revision: 0 });
+    for (const kv of kvs) CachedObject.decode(kv);
+    if (this.#ready && this.#unreadable.has(key)) this.#refill(new Error(`${key} is readable again`));
   }
 
   /** the oldest version a watch may resume from */
@@ -244,6 +255,7 @@ export class WatchCache {
   }
 
   async #fill(isRetry = false): Promise<void> {
+    const startedMs = this.#clock.monotonicMs();
     try {
       this.#unreadable.clear();
       const { entries, revision } = await this.#list();
@@ -263,7 +275,9 @@ export class WatchCache {
     } catch (error) {
       if (this.#stopped) return;
       if (!isRetry) this.#log.warn({ prefix: this.#prefix, error: messageOf(error) }, 'cannot list objects; retrying');
-      this.#refill(error);
+      // if a conversion webhook refuses one object, each try converts the others again, so spend little time on tries
+      const pauseMs = error instanceof EtcdError ? 0 : 20 * (this.#clock.monotonicMs() - startedMs);
+      this.#refill(error, Math.min(retryDelayMs + pauseMs, retryDelayMsMax));
     }
   }
 
@@ -302,7 +316,7 @@ export class WatchCache {
     }
   }
 
-  #refill(error: unknown): void {
+  #refill(error: unknown, delayMs = retryDelayMs): void {
     this.#watch?.cancel();
     this.#watch = undefined;
     if (this.#stopped) return;
@@ -313,7 +327,7 @@ export class WatchCache {
       this.#log.warn({ prefix: this.#prefix, kind, err: error }, 'watch of the store ended; listing again');
       this.#resetSubscribers();
     }
-    this.#cancelTimer = this.#clock.after(wasReady ? 0 : retryDelayMs, () => void this.#fill(!wasReady));
+    this.#cancelTimer = this.#clock.after(wasReady ? 0 : delayMs, () => void this.#fill(!wasReady));
   }
 
   #receive(events: readonly StoreEvent[], upTo: number, filling: number): void {
