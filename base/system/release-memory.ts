@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { inBackground } from '../clock.ts';
+import { inBackground, startTimer } from '../clock.ts';
 
 const periodMs = 60_000;
 /** The process counts as idle if it uses less CPU time than this in one `periodMs`. */
@@ -14,6 +14,8 @@ const heapBytesMax = 192 * 1024 * 1024;
  * and the store's history become garbage only after some minutes.
  */
 const collectionsAfterWork = 8;
+/** An idle leader sends its heartbeat in the same turn as our timer fires. The GC pause must come after that. */
+const afterHeartbeatMs = 10;
 
 let collect: (() => void) | undefined;
 
@@ -36,7 +38,7 @@ export function releaseMemoryWhenIdle(): void {
   let leastBytes = heldBytes();
   let collectionsLeft = 0;
   let before = process.cpuUsage();
-  inBackground(periodMs, () => {
+  const maybeCollect = (): void => {
     const { user, system } = process.cpuUsage(before);
     const isIdle = (user + system) / 1000 < idleCpuMsMax;
     const usage = process.memoryUsage();
@@ -47,5 +49,6 @@ export function releaseMemoryWhenIdle(): void {
       leastBytes = heldBytes();
     }
     before = process.cpuUsage();
-  });
+  };
+  inBackground(periodMs, () => startTimer(afterHeartbeatMs, maybeCollect, false));
 }
