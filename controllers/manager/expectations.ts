@@ -25,6 +25,11 @@ export class Expectations {
     this.#expected.set(key, { creations, deletions: new Set(deletedUids), sinceMs: this.#clock.monotonicMs() });
   }
 
+  /** Like `expect`, but keeps waiting for earlier creations. */
+  expectDeletions(key: string, uids: readonly string[]): void {
+    this.expect(key, this.satisfied(key) ? 0 : (this.#expected.get(key)?.creations ?? 0), uids);
+  }
+
   /** Call it for failed creations too, because they cause no watch event. */
   creationObserved(key: string, count = 1): void {
     const expected = this.#expected.get(key);
@@ -45,6 +50,13 @@ export class Expectations {
     if (!expected) return true;
     if (expected.creations <= 0 && expected.deletions.size === 0) return true;
     return this.#clock.monotonicMs() - expected.sinceMs > timeoutMs;
+  }
+
+  /** Drops expired expectations, and returns the keys whose events never came, as after an expired watch. */
+  takeOverdue(): string[] {
+    const expired = [...this.#expected].filter(([, { sinceMs }]) => this.#clock.monotonicMs() - sinceMs > timeoutMs);
+    for (const [key] of expired) this.forget(key);
+    return expired.flatMap(([key, { creations, deletions }]) => (creations > 0 || deletions.size > 0 ? key : []));
   }
 
   forget(key: string): void {

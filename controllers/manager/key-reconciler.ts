@@ -20,6 +20,8 @@ export interface Reconciler extends Controller {
   readonly enqueue: Enqueue;
 }
 
+const overdueCheckMs = 60_000;
+
 /** Creates a controller with arbitrary keys. If the keys name objects of one kind, use `reconciler` instead. */
 export function keyReconciler(
   { client, clock, log, queueMetrics: metrics, informers }: ControllerContext,
@@ -28,17 +30,20 @@ export function keyReconciler(
   const queue = new WorkQueue({ ...options, clock, log, metrics });
   const enqueue: Enqueue = (key, delayMs = 0) => queue.addAfter(key, delayMs);
   const enqueueListed = (): void => keysIn(listKeys()).forEach((key) => enqueue(key));
-  let cancelResync: (() => void) | undefined;
+  const enqueueOverdue = (): void =>
+    watches.flatMap((source) => source.takeOverdue?.() ?? []).forEach((key) => enqueue(key));
+  const timers: (() => void)[] = [];
   for (const source of watches) source.subscribe(enqueue, informers);
   return {
     enqueue,
     start() {
       enqueueListed();
-      if (resyncMs !== undefined) cancelResync = clock.every(resyncMs, enqueueListed);
+      if (resyncMs !== undefined) timers.push(clock.every(resyncMs, enqueueListed));
+      if (watches.some((source) => 'takeOverdue' in source)) timers.push(clock.every(overdueCheckMs, enqueueOverdue));
       queue.start((key, signal) => asOneDecision(client, () => reconcile(key, signal)));
     },
     stop() {
-      cancelResync?.();
+      for (const cancel of timers) cancel();
       return queue.stop();
     },
   };

@@ -47,6 +47,10 @@ export class ManagedSlices implements Source {
     });
   }
 
+  takeOverdue(): string[] {
+    return this.#expectations.takeOverdue();
+  }
+
   /** Returns the key of the slice's service, or none if another controller manages the slice. */
   #keysOf({ metadata }: EndpointSlice): string[] {
     const service = metadata?.labels?.[serviceNameLabel];

@@ -23,6 +23,11 @@ const orphans = 'orphans';
 const podsPerMs = 50;
 const sizeDelayMsMax = 100;
 
+/** A node that refuses a pod may refuse its replacement too, so without a delay we would create pods at full speed. */
+const refusedDelayMs = 1000;
+const isRefused = ({ status }: Pod): boolean =>
+  status?.phase === 'Failed' && status.reason !== undefined && !status.containerStatuses;
+
 /**
  * The maximum number of concurrent pod writes, across all owners.
  * An API server rejects requests when its queues are full, and the controller would wait a second before each retry.
@@ -90,9 +95,17 @@ export class OwnedPods<O extends KubeObject> implements Source {
         if (owner) this.#expectations.creationObserved(keyOf(owner));
         this.#owners.concernedBy(pod).forEach(wake);
       },
-      updated: (before, pod) => (isLeaving(pod) ? deleted(pod) : this.#owners.concernedBy(pod, before).forEach(wake)),
+      updated: (before, pod) => {
+        if (isLeaving(pod)) return deleted(pod);
+        for (const owner of this.#owners.concernedBy(pod, before))
+          enqueue(keyOf(owner), isRefused(pod) ? refusedDelayMs : this.#delayMsOf(keyOf(owner)));
+      },
       deleted,
     });
+  }
+
+  takeOverdue(): string[] {
+    return this.#expectations.takeOverdue();
   }
 
   #delayMsOf(key: string): number {
@@ -167,7 +180,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
   ): Promise<PodChanges & { readonly deleted: readonly Pod[] }> {
     const key = keyOf(owner);
     const uids = doomed.map((pod) => pod.metadata?.uid ?? '');
-    this.#expectations.expect(key, 0, uids);
+    this.#expectations.expectDeletions(key, uids);
     let firstError: unknown;
     const deleted: Pod[] = [];
     await Promise.all(

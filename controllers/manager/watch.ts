@@ -19,6 +19,8 @@ export type Enqueue = (key: string, delayMs?: number) => void;
  */
 export interface Source {
   subscribe(enqueue: Enqueue, informers: InformerFactory): void;
+  /** Returns the keys that have waited too long for an event. The controller asks once a minute. */
+  takeOverdue?(): string[];
 }
 
 /** The keys to enqueue. */

@@ -81,8 +81,9 @@ export function planDaemons(view: DaemonView): DaemonPlan {
   const desired = perNode.filter(({ mayRun }) => mayRun).length;
   const limits = limitsOf(view, desired);
   const doomed = perNode.flatMap((nodePods) => podsToDeleteOn(view, nodePods, limits.maxSurge > 0));
-  const empty = perNode.filter(({ mayRun, pods, old, current }) =>
-    limits.maxSurge > 0 ? mayRun && old.length + current.length === 0 : mayRun && pods.length === 0,
+  // a finished pod occupies its node until it is deleted, so that the back-off of the deletion delays its replacement
+  const empty = perNode.filter(
+    ({ mayRun, pods }) => mayRun && pods.every(({ metadata }) => limits.maxSurge > 0 && metadata?.deletionTimestamp),
   );
   const isRolling = view.set.spec?.updateStrategy?.type !== 'OnDelete';
   const settled = perNode.filter(({ mayStay, pods }) => mayStay && pods.length > 0);

@@ -24,7 +24,11 @@ export function endpointsController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'endpoints',
     for: services,
-    watches: [podsOfServices(informers.informer(services).lister), watch(endpoints, { on: ['deleted'], wakes: keyOf })],
+    // Our own update wakes us too, because a sync before its event has compared with the old Endpoints.
+    watches: [
+      podsOfServices(informers.informer(services).lister),
+      watch(endpoints, { on: ['updated', 'deleted'], wakes: keyOf }),
+    ],
     // Also check all existing Endpoints, because their Service may have been deleted while no controller was running.
     listKeys: () => known.list().map(keyOf),
     async reconcile(service, key) {

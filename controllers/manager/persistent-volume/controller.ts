@@ -98,6 +98,17 @@ export function persistentVolumeController(context: ControllerContext): Controll
       watch(persistentVolumeClaims, {
         wakes: (claim) => [keyOf(claim), ...(claim.spec?.volumeName ? [claim.spec.volumeName] : [])],
       }),
+      // a claim that is deleted before it is bound does not name its volume
+      watch(persistentVolumeClaims, {
+        on: ['deleted'],
+        wakes: ({ metadata, spec }) =>
+          spec?.volumeName
+            ? []
+            : volumes
+                .list()
+                .filter((volume) => volume.spec?.claimRef?.uid === metadata?.uid)
+                .map(keyOf),
+      }),
       watch(persistentVolumes, {
         wakes(volume) {
           const ref = volume.spec?.claimRef;

@@ -24,18 +24,20 @@ export function taintEvictionController(context: ControllerContext): Controller 
   const recorder = context.recorder('taint-eviction-controller');
   const machines = informers.informer(nodes).lister;
   const podsOn = podsByNode(informers);
-  /** the time when we first saw a node's taints, for taints without `timeAdded` */
-  const seenMs = new Map<string, number>();
-  const taintsOf = (pod: Pod): Taint[] => noExecuteTaints(machines.get(pod.spec?.nodeName ?? ''));
+  /** the NoExecute taints of each node. A taint without `timeAdded` has the time when we first saw it */
+  const taintsByNode = new Map<string, Taint[]>();
+  const taintsOf = (pod: Pod): Taint[] => taintsByNode.get(pod.spec?.nodeName ?? '') ?? [];
 
-  const podsOfTainted = (node: Node): string[] => {
-    const name = node.metadata?.name ?? '';
-    const isDeleted = machines.get(name) === undefined;
-    if (isDeleted || noExecuteTaints(node).length === 0) {
-      seenMs.delete(name);
+  const podsOfTainted = ({ metadata }: Node): string[] => {
+    const name = metadata?.name ?? '';
+    const firstSeen = ({ key }: Taint): string =>
+      taintsByNode.get(name)?.find((old) => old.key === key)?.timeAdded ?? new Date(clock.nowMs()).toISOString();
+    const taints = noExecuteTaints(machines.get(name)).map((taint) => ({ timeAdded: firstSeen(taint), ...taint }));
+    if (taints.length === 0) {
+      taintsByNode.delete(name);
       return [];
     }
-    if (!seenMs.has(name)) seenMs.set(name, clock.nowMs());
+    taintsByNode.set(name, taints);
     return podsOn(name).map(keyOf);
   };
 
@@ -48,7 +50,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
     async reconcile(pod, key, _, correct) {
       if (pod.metadata?.deletionTimestamp) return undefined;
       const nowMs = clock.nowMs();
-      const dueMs = evictionTimeMs(pod, taintsOf(pod), seenMs.get(pod.spec?.nodeName ?? '') ?? nowMs, correct);
+      const dueMs = evictionTimeMs(pod, taintsOf(pod), nowMs, correct);
       if (dueMs === undefined) return undefined;
       // Check again when the eviction is due, because the taint or toleration may have changed by then.
       if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };

@@ -1,0 +1,159 @@
+/** Controllers reach the right state although events come late or never, and they do not act without a pause. */
+import t, { type Test } from 'tap';
+import type { Endpoints, Pod } from '../../api/types/core-v1.ts';
+import { silentLog } from '../../base/log.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
+import { nextTurn } from '../../base/time/slices.ts';
+import * as refs from '../../client/resources.ts';
+import { ApiError, type KubeObject, type ResourceRef } from '../../client/types.ts';
+import { defaultSettings } from './controller-context.ts';
+import type { Controller, ControllerContext } from './controller-context.ts';
+import { daemonSetController } from './daemonset/controller.ts';
+import { endpointsController } from './endpoints/controller.ts';
+import { jobController } from './job/controller.ts';
+import { persistentVolumeController } from './persistent-volume/controller.ts';
+import { replicaSetController } from './replicaset/controller.ts';
+import { taintEvictionController } from './taint-eviction/controller.ts';
+import { FakeInformers } from './testing/fake-informers.ts';
+
+const { pods } = refs;
+
+/** Starts a controller. Its cache shows its status writes at once, and other writes only if the test shows them. */
+function start(test: Test, make: (context: ControllerContext) => Controller) {
+  const clock = new TestClock();
+  const informers = new FakeInformers();
+  const calls: { verb: string; object: KubeObject }[] = [];
+  let version = 1;
+  const resource = (ref: ResourceRef) => {
+    const write = (verb: string) => async (given: KubeObject | string) => {
+      const id = String(++version);
+      const { metadata, ...rest } = typeof given === 'string' ? { metadata: { name: given } } : given;
+      const object = { ...rest, metadata: { name: id, uid: id, ...metadata, resourceVersion: id } };
+      calls.push({ verb: `${verb} ${ref.resource}`, object });
+      if (verb === 'updateStatus' && ref !== pods) informers.set(ref, object);
+      return object;
+    };
+    const get = () => Promise.reject(new ApiError(404, 'NotFound', 'not found'));
+    const verbs = ['create', 'update', 'updateStatus', 'patch', 'delete'];
+    return { ref, get, ...Object.fromEntries(verbs.map((verb) => [verb, write(verb)])) };
+  };
+  const context = { client: { resource }, informers, clock, log: silentLog, settings: defaultSettings };
+  const controller = make({ ...context, recorder: () => ({ event() {} }) } as unknown as ControllerContext);
+  controller.start();
+  test.teardown(() => controller.stop());
+  return {
+    informers,
+    show: (ref: ResourceRef, object: object) => informers.set(ref, object),
+    written: (verb: string) => calls.filter((call) => call.verb === verb).map(({ object }) => object),
+    async pass(ms: number) {
+      for (let step = 0; step < 20; step++) {
+        await nextTurn();
+        clock.advance(ms / 20);
+      }
+      await nextTurn();
+    },
+  };
+}
+
+const labels = { app: 'web' };
+const named = (name: string) => ({ name, namespace: 'default', uid: name, resourceVersion: '1', labels });
+const workload = (more: object) => ({
+  metadata: named('web'),
+  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers: [] } }, ...more },
+});
+
+void t.test('a toleration of a new taint counts from that taint, not from an older one', async (t) => {
+  const { show, pass, written } = start(t, taintEvictionController);
+  const taint = (...keys: string[]) =>
+    show(refs.nodes, { metadata: { name: 'n' }, spec: { taints: keys.map((key) => ({ key, effect: 'NoExecute' })) } });
+  const tolerations = [
+    { key: 'old', operator: 'Exists' },
+    { key: 'new', operator: 'Exists', tolerationSeconds: 60 },
+  ];
+  taint('old');
+  show(pods, { metadata: named('p'), spec: { nodeName: 'n', tolerations } });
+  await pass(3_600_000);
+  taint('old', 'new');
+  await pass(50_000);
+  t.equal(written('delete pods').length, 0);
+  await pass(20_000);
+  t.equal(written('delete pods').length, 1);
+});
+
+void t.test('Endpoints drop a pod that is deleted before the cache shows that they have it', async (t) => {
+  const { show, pass, written, informers } = start(t, endpointsController);
+  show(refs.services, { metadata: named('web'), spec: { selector: labels, ports: [{ port: 80, targetPort: 80 }] } });
+  await pass(0);
+  show(refs.endpoints, written('create endpoints')[0]!);
+  const status = { phase: 'Running', podIP: '10.0.0.1', podIPs: [{ ip: '10.0.0.1' }] };
+  const pod = { metadata: named('p'), spec: { containers: [] }, status };
+  show(pods, pod);
+  await pass(0);
+  informers.delete(pods, pod);
+  await pass(0);
+  show(refs.endpoints, written('update endpoints')[0]!);
+  await pass(1000);
+  const counts = written('update endpoints').map((each: Endpoints) => each.subsets?.length ?? 0);
+  t.strictSame(counts, [1, 0]);
+});
+
+const surge = { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } };
+for (const [ref, make, spec] of [
+  [refs.replicaSets, replicaSetController, { replicas: 1 }],
+  [refs.daemonSets, daemonSetController, surge],
+] as const) {
+  void t.test(`${ref.resource} replace pods that their node refuses, but not at full speed`, async (t) => {
+    const { show, pass, written, informers } = start(t, make);
+    show(refs.nodes, { metadata: { name: 'n' } });
+    show(ref, workload(spec));
+    let shown = 0;
+    for (let step = 0; step < 30; step++) {
+      await pass(100);
+      for (const pod of written('create pods').slice(shown) as Pod[]) {
+        show(pods, pod);
+        await pass(0);
+        show(pods, { ...pod, spec: { ...pod.spec, nodeName: 'n' }, status: { phase: 'Failed', reason: 'OutOfcpu' } });
+        shown++;
+      }
+      for (const { metadata } of written('delete pods')) {
+        const pod = informers.informer(pods).lister.get(metadata?.name ?? '', 'default');
+        if (pod) informers.delete(pods, pod);
+      }
+    }
+    t.ok(shown >= 2 && shown <= 4, `${shown} pods in 3 s`);
+  });
+}
+
+void t.test('a ReplicaSet replaces a pod that came and went without an event', async (t) => {
+  const { show, pass, written } = start(t, replicaSetController);
+  show(refs.replicaSets, workload({ replicas: 1 }));
+  await pass(240_000);
+  t.equal(written('create pods').length, 1);
+  await pass(180_000);
+  t.equal(written('create pods').length, 2);
+});
+
+void t.test('a Job that fails stops a pod that its cache shows late', async (t) => {
+  const { show, pass, written } = start(t, jobController);
+  show(refs.jobs, workload({ parallelism: 2, completions: 2, backoffLimit: 0 }));
+  await pass(100);
+  const [first, second] = written('create pods');
+  show(pods, { ...first, status: { phase: 'Failed' } });
+  await pass(5000);
+  show(pods, { ...second, status: { phase: 'Running' } });
+  await pass(5000);
+  t.equal(written('delete pods')[0]?.metadata?.name, second?.metadata?.name);
+});
+
+void t.test('a volume is released if its claim is deleted before they are bound', async (t) => {
+  const { show, pass, written, informers } = start(t, persistentVolumeController);
+  const metadata = { ...named('c'), deletionTimestamp: '2026-01-01T00:00:00Z' };
+  const claim = { metadata, spec: { storageClassName: 'x' }, status: { phase: 'Pending' } };
+  show(refs.persistentVolumeClaims, claim);
+  const spec = { persistentVolumeReclaimPolicy: 'Retain', claimRef: { name: 'c', namespace: 'default', uid: 'c' } };
+  show(refs.persistentVolumes, { metadata: { name: 'v' }, spec, status: { phase: 'Pending' } });
+  await pass(1000);
+  informers.delete(refs.persistentVolumeClaims, claim);
+  await pass(1000);
+  t.match(written('updateStatus persistentvolumes').at(-1), { status: { phase: 'Released' } });
+});
