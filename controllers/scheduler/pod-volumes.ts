@@ -30,6 +30,8 @@ export interface StorageListers {
   readonly csiDrivers: Lister<CSIDriver>;
   readonly capacities: Lister<CSIStorageCapacity>;
   readonly attachments: Lister<VolumeAttachment>;
+  /** the volumes that are chosen for pods which are being bound: the claim's uid by the volume's name */
+  readonly chosen?: Map<string | undefined, string | undefined>;
 }
 
 /** An unbound claim whose class has WaitForFirstConsumer, so it is bound only after its pod gets a node. */
@@ -80,7 +82,7 @@ function unusable(pod: Pod, name: string, claim: PersistentVolumeClaim | undefin
 
 /** Returns undefined for pods without claims. */
 export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | undefined {
-  const { claims, volumes, storageClasses } = storage;
+  const { claims, volumes, storageClasses, chosen } = storage;
   const names = claimNamesOf(pod);
   if (names.length === 0) return undefined;
   const found: { bound: PersistentVolume[]; waiting: WaitingClaim[] } = { bound: [], waiting: [] };
@@ -110,6 +112,7 @@ export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | un
     }
     const isCandidate = (volume: PersistentVolume): boolean =>
       storageClassOf(volume) === storageClassOf(claim) &&
+      (chosen?.get(volume.metadata?.name) ?? claim.metadata?.uid) === claim.metadata?.uid &&
       (volume.spec?.claimRef === undefined || isVolumeFor(volume, claim));
     const rooms = roomsFor(claim, storageClass, storage);
     found.waiting.push({ claim, storageClass, volumes: volumes.list().filter(isCandidate), rooms });

@@ -273,7 +273,7 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   const byName = new Map(profiles.map((profile) => [profile.schedulerName, profile]));
   const profileOf = (pod: Pod): Profile | undefined => byName.get(profileNameOf(pod));
   const factory = new InformerFactory(client, { log, clock, random });
-  const listers = listersOf(factory);
+  const listers = { ...listersOf(factory), chosen: new Map() };
   const cache = new ClusterCache(listers, clock);
   const queue = new SchedulingQueue(options.backoff);
   const waiting = new WaitingPods({ queue, cache, groups: listers.podGroups, clock });

@@ -1,4 +1,4 @@
-import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { boundByController, isClaimBound, isVolumeReachable, selectedNode } from '../../../api/volumes/binding.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
@@ -11,6 +11,8 @@ import type { Reservation, ReservePlugin } from '../reservations.ts';
 
 /** kube-scheduler's default bindTimeoutSeconds */
 const bindMsDefault = 600_000;
+
+const versionOf = ({ metadata }: PersistentVolumeClaim): number => Number(metadata?.resourceVersion);
 
 /** Binds a pod's claims to volumes before the pod is bound to its node. */
 export class VolumeBinder implements ReservePlugin {
@@ -37,7 +39,11 @@ export class VolumeBinder implements ReservePlugin {
 
   reserve({ pod }: PodInfo, { node }: NodeInfo): Reservation | undefined {
     const decisions = this.decide(pod, node);
-    return decisions.length === 0 ? undefined : { preBind: () => this.bind(pod, node, decisions) };
+    if (decisions.length === 0) return undefined;
+    const { chosen } = this.#storage;
+    for (const { claim, volume } of decisions) if (volume) chosen?.set(volume.metadata?.name, claim.metadata?.uid);
+    const release = (): void => decisions.forEach(({ volume }) => chosen?.delete(volume?.metadata?.name));
+    return { preBind: () => this.bind(pod, node, decisions), bound: release, unreserve: release };
   }
 
   /** Decides how each unbound claim of the pod gets a volume on the node; empty if all are bound. */
@@ -51,9 +57,12 @@ export class VolumeBinder implements ReservePlugin {
 
   /** Resolves when all claims of the pod are bound. Rejects if a claim gets no volume that the node can use. */
   async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[]): Promise<void> {
-    for (const decision of decisions) await this.#write(decision, node.metadata?.name ?? '');
+    const asked = new Map<string | undefined, number>();
+    for (const { claim, volume } of decisions) {
+      if (volume !== undefined) await this.#assign(volume, claim);
+      else asked.set(claim.metadata?.name, versionOf(await this.#selectNode(claim, node.metadata?.name)));
+    }
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
-    const asked = new Set<string>();
     while (!this.#areBound(pod, node, asked)) {
       if (this.#stopped) throw new Error('the scheduler was stopped');
       if (this.#clock.monotonicMs() >= untilMs) throw new Error('timed out waiting for the claims to be bound');
@@ -70,14 +79,16 @@ export class VolumeBinder implements ReservePlugin {
     this.changed();
   }
 
-  async #write({ claim, volume }: ClaimDecision, node: string): Promise<void> {
-    const { name = '', namespace, uid, resourceVersion } = claim.metadata ?? {};
-    if (volume === undefined) {
-      if (claim.metadata?.annotations?.[selectedNode] === node) return;
-      const metadata = { uid, resourceVersion, annotations: { [selectedNode]: node } };
-      await this.#client.resource(persistentVolumeClaims).patch(name, 'merge', { metadata }, namespace);
-      return;
-    }
+  /** Asks the provisioner for a volume on the node. Resolves with the claim that has this request. */
+  async #selectNode(claim: PersistentVolumeClaim, node: string | undefined): Promise<PersistentVolumeClaim> {
+    const { name = '', namespace, uid, resourceVersion, annotations } = claim.metadata ?? {};
+    if (annotations?.[selectedNode] === node) return claim;
+    const metadata = { uid, resourceVersion, annotations: { [selectedNode]: node } };
+    return this.#client.resource(persistentVolumeClaims).patch(name, 'merge', { metadata }, namespace);
+  }
+
+  async #assign(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
+    const { name, namespace, uid } = claim.metadata ?? {};
     if (volume.spec?.claimRef?.uid === uid) return;
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
     const metadata = {
@@ -89,10 +100,10 @@ export class VolumeBinder implements ReservePlugin {
   }
 
   /**
-   * True if all claims of the pod are bound. `asked` collects the claims that were seen with this node in their
+   * True if all claims of the pod are bound. `asked` has the versions at which claims got this node as their
    * selected-node annotation. Throws if such a claim loses the annotation, which means that provisioning has failed.
    */
-  #areBound(pod: Pod, node: Node, asked: Set<string>): boolean {
+  #areBound(pod: Pod, node: Node, asked: ReadonlyMap<string | undefined, number>): boolean {
     const nodeName = node.metadata?.name;
     let areAll = true;
     for (const name of claimNamesOf(pod)) {
@@ -106,8 +117,8 @@ export class VolumeBinder implements ReservePlugin {
         continue;
       }
       areAll = false;
-      if (claim.metadata?.annotations?.[selectedNode] === nodeName) asked.add(name);
-      else if (asked.has(name)) throw new Error(`no volume could be provisioned for "${name}" on node ${nodeName}`);
+      if (versionOf(claim) >= (asked.get(name) ?? Infinity) && claim.metadata?.annotations?.[selectedNode] !== nodeName)
+        throw new Error(`no volume could be provisioned for "${name}" on node ${nodeName}`);
     }
     return areAll;
   }

@@ -1,0 +1,55 @@
+import t from 'tap';
+import { TestClock } from '../../../base/testing/test-clock.ts';
+import { nextTurn } from '../../../base/time/slices.ts';
+import * as refs from '../../../client/resources.ts';
+import { FakeInformers } from '../../manager/testing/fake-informers.ts';
+import { VolumeBinder } from './volume-binder.ts';
+
+const node = { metadata: { name: 'n' } };
+const spec = { storageClassName: 'x', accessModes: ['ReadWriteOnce'] };
+const claimOf = (name: string, resourceVersion = '1') => ({
+  metadata: { name, namespace: 'default', uid: name, resourceVersion },
+  spec: { ...spec, resources: { requests: { storage: '1Gi' } } },
+});
+const podOf = (claimName: string) => ({
+  metadata: { namespace: 'default' },
+  spec: { containers: [], volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] },
+});
+
+function binderWith(volumes: readonly string[]) {
+  const informers = new FakeInformers();
+  const storageClass = { metadata: { name: 'x' }, provisioner: 'p', volumeBindingMode: 'WaitForFirstConsumer' };
+  informers.set(refs.storageClasses, storageClass);
+  for (const name of ['a', 'b']) informers.set(refs.persistentVolumeClaims, claimOf(name));
+  for (const name of volumes) {
+    const volume = { spec: { ...spec, capacity: { storage: '1Gi' } }, status: { phase: 'Available' } };
+    informers.set(refs.persistentVolumes, { metadata: { name }, ...volume });
+  }
+  const storage = {
+    claims: informers.informer(refs.persistentVolumeClaims).lister,
+    volumes: informers.informer(refs.persistentVolumes).lister,
+    storageClasses: informers.informer(refs.storageClasses).lister,
+    csiDrivers: informers.informer(refs.csiDrivers).lister,
+    chosen: new Map(),
+  };
+  const client = { resource: () => ({ patch: async (name: string) => claimOf(name, '2') }) };
+  return { informers, binder: new VolumeBinder(client as never, storage as never, new TestClock()) };
+}
+
+void t.test('a volume that is reserved for one pod is not chosen for the next', async (t) => {
+  const { binder } = binderWith(['v1', 'v2']);
+  const choice = (claim: string) => binder.decide(podOf(claim), node)[0]?.volume?.metadata?.name;
+  const reservation = binder.reserve({ pod: podOf('a') } as never, { node } as never);
+  t.strictSame([choice('a'), choice('b')], ['v1', 'v2']);
+  await reservation?.unreserve?.();
+  t.equal(choice('b'), 'v1');
+});
+
+void t.test('a binding fails if the provisioner refuses the node before the cache shows the request', async (t) => {
+  const { binder, informers } = binderWith([]);
+  const binding = binder.bind(podOf('a'), node, binder.decide(podOf('a'), node));
+  await nextTurn();
+  informers.set(refs.persistentVolumeClaims, claimOf('a', '3'));
+  binder.changed();
+  await t.rejects(binding, /no volume could be provisioned/);
+});
