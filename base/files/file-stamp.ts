@@ -4,8 +4,12 @@ import { statSync } from 'node:fs';
 export function stampOf(paths: readonly string[]): string {
   return paths
     .map((path) => {
-      const found = statSync(path, { throwIfNoEntry: false });
-      return found === undefined ? 'none' : `${found.ino}/${found.size}/${found.mtimeMs}`;
+      try {
+        const found = statSync(path, { throwIfNoEntry: false });
+        return found === undefined ? 'none' : `${found.ino}/${found.size}/${found.mtimeMs}`;
+      } catch {
+        return 'unreadable'; // the caller then reads the file, and reports the error
+      }
     })
     .join(' ');
 }

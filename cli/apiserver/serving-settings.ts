@@ -91,8 +91,7 @@ export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
   const renewed = (): Renewed | undefined => {
     const now = stampOf(watched);
     if (now === stamp) return undefined;
-    stamp = now;
-    return {
+    const read = {
       ...readPair('tls-cert-file', paths),
       sni: readSni(sni),
       ...(clientCa !== undefined && { clientCa: readPemOf('certificate', 'client-ca-file', clientCa) }),
@@ -100,6 +99,8 @@ export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
         requestHeaderCa: readPemOf('certificate', 'requestheader-client-ca-file', requestHeaderCa),
       }),
     };
+    stamp = now; // after a failure we try again, because a chmod does not change the stamp
+    return read;
   };
   const pair = readPair('tls-cert-file', paths);
   return { ...pair, sni: readSni(sni), minVersion, ...(ciphers !== undefined && { ciphers }), renewed };

@@ -2,7 +2,7 @@ import * as grpc from '@grpc/grpc-js';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
@@ -145,6 +145,8 @@ for (const [name, serve] of [
       t.match(errors[0], /keeping the previous ones.*the key does not match the certificate/);
       files.write('tls.crt', 'no certificate');
       await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 2);
+      files.pair({ ...third, cert: `${third.cert}\n${authority.cert.slice(0, 200)}` });
+      t.equal(await shown(port, own), 'first', 'the chain is cut off');
       files.pair(third);
       await eventually('the new pair is served', async () => (await shown(port, own)) === 'third');
     },
@@ -235,6 +237,25 @@ void t.test('files from openssl are readable: an RSA certificate and a CRL in DE
     t.match(tls.refuses({ serialNumber: serialNumber.toUpperCase(), subject: { CN: 'o' } } as never), /is revoked/);
     t.equal(tls.refuses({ serialNumber: '1234', subject: { CN: 'o' } } as never), undefined);
   }
+});
+
+void t.test('a folder that cannot be read keeps the old certificate in use until it can be read again', async (t) => {
+  const files = new Files(t);
+  const authority = await TestCa.make('CN=a');
+  const [one, two] = await Promise.all([authority.tlsFor('one'), authority.tlsFor('two')]);
+  const link = files.path('link');
+  const point = (target: string): void => {
+    rmSync(link, { force: true });
+    symlinkSync(target, link);
+  };
+  const { key } = files.pair(one);
+  point('.');
+  const tls = await tlsFromFiles({ cert: join(link, 'tls.crt'), key }, silentLog);
+  point('link'); // a loop, which even root cannot read
+  t.equal(tls.current().cert, one.cert);
+  files.pair(two);
+  point('.');
+  t.equal(tls.current().cert, two.cert);
 });
 
 void t.test('unusable files are refused at startup, and the error names them', async (t) => {

@@ -3,7 +3,7 @@ import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -68,12 +68,15 @@ export async function tlsFromFiles(
   const { cert, key, ca, client, crl } = paths;
   const files = [cert, key, ca, client?.cert, client?.key, crl].filter((path) => path !== undefined);
   const lists = crl === undefined ? undefined : await import('./crl.ts');
-  const load = (): Loaded => {
+  const load = (isReload = false): Loaded => {
     const pem: TlsPem = {
       ...readPair(paths),
       ca: ca === undefined ? undefined : readCa(ca),
       client: client && readPair(client),
     };
+    // only TLS reads the whole chain, and it must not throw later, when a connection arrives
+    if (isReload)
+      for (const pair of [pem, pem.client]) createSecureContext({ cert: pair?.cert, key: pair?.key, ca: pem.ca });
     const revoked =
       crl === undefined
         ? new Set<string>()
@@ -87,14 +90,20 @@ export async function tlsFromFiles(
   };
   let stamp = stampOf(files);
   let loaded = load();
+  let refusedStamp: string | undefined;
   const refresh = (): Loaded => {
     const now = stampOf(files);
     if (now === stamp) return loaded;
-    stamp = now;
     try {
-      loaded = load();
+      loaded = load(true);
+      stamp = now; // after a failure we try again, because a chmod does not change the stamp
     } catch (error) {
-      log.error({ files, error: messageOf(error) }, 'the changed certificates are invalid; keeping the previous ones');
+      if (now !== refusedStamp)
+        log.error(
+          { files, error: messageOf(error) },
+          'the changed certificates are invalid; keeping the previous ones',
+        );
+      refusedStamp = now;
     }
     return loaded;
   };
