@@ -12,13 +12,15 @@ import { answerOf } from './http-answer.ts';
 const headersTimeoutMs = 10_000;
 /** the time limit for receiving a whole request; responses have no time limit */
 const requestTimeoutMs = 60_000;
+/** longer than clients keep an idle connection, so that none sends a request while we close it */
+const idleMs = 120_000;
 
 /** Serves HTTP/1.1 on the same port as HTTP/2. The listener detects the protocol, and calls `take` for HTTP/1.1. */
 export class Http1 {
   readonly #server: Server;
 
   constructor(handler: HttpHandler) {
-    const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs };
+    const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs, keepAliveTimeout: idleMs };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
     this.#server.on('clientError', refuseUnreadable);
     // we never call listen(), so emit 'listening': Node.js needs it to enforce the timeouts and track connections
@@ -27,6 +29,7 @@ export class Http1 {
 
   /** Takes over a connection. `first` is the data that was already read from it to detect the protocol. */
   take(socket: Socket, first: Buffer): void {
+    socket.setKeepAlive(true, idleMs); // HTTP/1.1 has no pings that would detect a vanished watcher
     socket.unshift(first);
     this.#server.emit('connection', socket);
     parseFromStream(socket);

@@ -218,3 +218,13 @@ void t.test('a watcher that is created after its stream has closed is not kept',
   put('a');
   t.strictSame(recorder.take(), []);
 });
+
+void t.test('large commits that are applied together reach a watcher in separate responses', async (t) => {
+  const { store, hub, recorder, put, watch } = make();
+  watch('a');
+  for (let i = 0; i < 3; i++) store.put({ key: b('a'), value: new Uint8Array(1_100_000) });
+  hub.notify();
+  await turns();
+  put('a');
+  t.strictSame(recorder.take(), ['+a@2 to 2', '+a@3 to 3', '+a@4 to 4', '+a@5 to 5']);
+});

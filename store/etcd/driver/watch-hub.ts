@@ -204,7 +204,9 @@ export class WatchHub {
   #deliverNew(watcher: Watcher, events: readonly StoreEvent[], first: number): void {
     if (watcher.closed) return;
     const { outlet } = watcher;
-    if (outlet.blocked) {
+    // Large commits go the way of missed ones, in slices. Together they could exceed a client's message size limit.
+    const isLong = first < this.#seen && events.reduce((sum, event) => sum + eventBytes(event), 0) > feedBytesMax;
+    if (outlet.blocked || isLong) {
       this.#unsync(watcher);
       watcher.next = Math.max(watcher.next, first);
       this.#lag(watcher);

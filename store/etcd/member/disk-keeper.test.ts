@@ -46,7 +46,11 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   t.equal(await pass(3_600_000), 1, 'not repeated if disk usage did not drop');
   disk += 200 * mib;
   t.equal(await pass(600_000), 2, 'repeated after the files have grown again');
+  state.mvcc.sizeBytes = disk;
+  await pass(600_000);
+  state.mvcc.sizeBytes = 10 * mib;
+  t.equal(await pass(600_000), 3, 'repeated after most keys were deleted');
   stop();
   disk += 900 * mib;
-  t.equal(await pass(3_600_000), 2);
+  t.equal(await pass(3_600_000), 3);
 });

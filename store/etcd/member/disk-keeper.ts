@@ -17,7 +17,8 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
  */
 export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;
-  let leftBytes = 0;
+  /** the unused bytes that the last rewrite could not free */
+  let leftBytes: number | undefined;
   let busy = false;
   const tidy = async (): Promise<void> => {
     busy = true;
@@ -30,15 +31,15 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     } finally {
       busy = false;
       lastMs = clock.monotonicMs();
-      leftBytes = 0;
+      leftBytes = undefined;
     }
   };
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
-    // rewrite again only if the files have grown since the last rewrite; otherwise there is nothing more to free
-    if (leftBytes === 0) leftBytes = diskBytes();
-    const grown = lastMs === -Infinity || diskBytes() > leftBytes + spareBytes;
+    const unusedBytes = diskBytes() - sizeBytes;
+    leftBytes = Math.min(leftBytes ?? Infinity, unusedBytes);
+    const grown = lastMs === -Infinity || unusedBytes > leftBytes + spareBytes;
     if (grown && isWasteful(diskBytes(), sizeBytes)) void tidy();
   });
 }
