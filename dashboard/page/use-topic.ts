@@ -52,7 +52,9 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   useEffect(() => {
     if (sent.current === text) return;
     sent.current = text;
-    subscription.current?.more(input);
+    // a failure has ended the subscription, and the new input may not fail
+    if (failure.value === undefined) subscription.current?.more(input);
+    else attempts.value++;
   }, [text]);
   return { value, failure };
 }

@@ -60,13 +60,18 @@ class LogReader {
   #findSources(): void {
     const current = podsOwnedBy(this.#record, this.#request);
     this.#pods = new Set(current.map(({ link }) => link.uid));
+    this.#failures.delete('');
     for (const recorded of current) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
       const containers = [...(pod?.spec?.initContainers ?? []), ...(pod?.spec?.containers ?? [])];
       for (const { name: container } of containers) {
         const id = `${recorded.link.uid} ${container}`;
         const isWanted = this.#request.container === '' || this.#request.container === container;
-        if (!isWanted || this.#reading.has(id) || this.#reading.size >= sourcesMax) continue;
+        if (!isWanted || this.#reading.has(id)) continue;
+        if (this.#reading.size >= sourcesMax) {
+          this.#failures.set('', `Only ${sourcesMax} containers are shown. Choose a container or a pod to see others.`);
+          return;
+        }
         this.#reading.add(id);
         void this.#read(id, recorded.link.uid, { pod: recorded.link.name, container });
       }

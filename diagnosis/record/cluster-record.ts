@@ -221,7 +221,12 @@ export class ClusterRecord {
     const object = hideSecrets(whole);
     const { uid = '', resourceVersion = '' } = object.metadata ?? {};
     const known = this.#objects.get(uid);
-    if (known?.version === resourceVersion) return;
+    if (known?.isDeleted) {
+      // a restore brings an object back with its old uid
+      known.isDeleted = false;
+      this.#register(known);
+      this.#note(known, 'created', undefined, known.owners.length === 0, atMs);
+    } else if (known?.version === resourceVersion) return;
     const text = JSON.stringify(object);
     if (known === undefined) {
       const added = this.#add(kind, object, pack(text));

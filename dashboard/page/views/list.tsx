@@ -197,7 +197,6 @@ export function ListView({ kind }: { kind: string }) {
   useEffect(() => {
     scroller.current?.scrollTo(0, 0);
   }, [kind, filter, inNamespace, sortBy, isDescending]);
-  if (failure.value !== undefined) return <Notice title={`${kind} cannot be shown`} text={failure.value.message} />;
   const columns = shownColumns(table, view.widthPx);
   const withNamespace = info?.isNamespaced !== false && inNamespace === '';
   const space = (rows: number) => <tr class="space" aria-hidden="true" style={{ height: `${rows * view.rowPx}px` }} />;
@@ -211,7 +210,9 @@ export function ListView({ kind }: { kind: string }) {
         <Filter key={kind} />
       </header>
       <div class="scroller" ref={scroller} onScroll={look} tabIndex={-1}>
-        {table?.matching === 0 && table.isComplete ? (
+        {failure.value !== undefined ? (
+          <Notice title={`${kind} cannot be shown`} text={failure.value.message} />
+        ) : table?.matching === 0 && table.isComplete ? (
           <Notice title={filter === '' ? 'There are none' : 'No row matches the filter'} />
         ) : (
           <table aria-rowcount={(table?.matching ?? 0) + 1} onKeyDown={onRowKey}>

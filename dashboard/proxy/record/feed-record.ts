@@ -63,7 +63,12 @@ class KindFeed implements Follower<AnyObject> {
     this.version ||= metadata.resourceVersion ?? '';
     for (let from = 0; from < items.length; from += sliceObjects) {
       const slice = items.slice(from, from + sliceObjects);
-      for (const { metadata } of slice) this.#seen.add(metadata?.uid ?? '');
+      for (const { uid = '', namespace = '', name = '' } of slice.map(({ metadata }) => metadata ?? {})) {
+        this.#seen.add(uid);
+        // `complete` would not find an object whose name another one has taken
+        const former = this.#record.named({ kind: this.#kind.id, namespace, name })?.link.uid;
+        if (former !== undefined && former !== uid) this.#record.remove(former);
+      }
       this.#importObjects(slice.map(this.typed));
       await this.#pause();
     }
@@ -214,7 +219,8 @@ export class RecordFeed implements FeedState {
     return new Promise((resolve) => {
       this.#read(kind, controller.signal, resolve)
         .catch((error: unknown) => {
-          const isLasting = error instanceof ApiError && error.code >= 400 && error.code < 500;
+          const isLasting =
+            error instanceof ApiError && error.code >= 400 && error.code < 500 && ![401, 429].includes(error.code);
           if (isLasting) this.#refused.add(kind.id);
           else systemClock.after(retryMs, () => this.#definitionsChanged.ring());
         })
@@ -247,9 +253,13 @@ export class RecordFeed implements FeedState {
         follower,
         signal,
       );
+    const startedMs = systemClock.monotonicMs();
     try {
       await follow('');
     } catch (error) {
+      // a permission that we have had may return, as when its binding is replaced
+      if (feed.isListed && systemClock.monotonicMs() - startedMs > retryMs)
+        throw new Error('lost access', { cause: error });
       if (!isForbidden(error) || !kind.isNamespaced) throw error;
       this.inNamespace.add(kind.id);
       await follow(this.namespace);
