@@ -26,5 +26,10 @@ void t.test(
     t.match(await first(), { stdout: line, stderr: '' });
     t.hasStrict(await first('-t'), { stdout: line, stderr: '' }, '-t has no effect: the lines have timestamps');
     t.hasStrict(await first('-o', 'text'), { stdout: '03:04:05.678 INFO  front: ready\n', stderr: '' });
+
+    writeFileSync(join(logDir, 'front.log.1'), '1\n2\n3\n');
+    writeFileSync(join(logDir, 'front.log'), '4\n5\n');
+    for (const [tail, stdout] of Object.entries({ 1: '5\n', 2: '4\n', 3: '3\n', 9: '1\n' }))
+      t.hasStrict(await first('--tail', tail), { stdout }, `--tail ${tail} after a rotation`);
   },
 );

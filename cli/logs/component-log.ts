@@ -87,13 +87,19 @@ export async function componentLog(dataDir: string, component: string, flags: Co
   const path = logFileOf(layout, component);
   if (!existsSync(path)) throw new UserError(`${component} has not written a log yet, or it was deleted (${path})`);
   let position = flags.tail === undefined ? 0 : startOfTail(path, flags.tail);
+  const rotated = `${path}.1`;
+  // --tail and --since may reach back before the last rotation
+  if (position === 0 && (flags.tail ?? flags.since) !== undefined && statOf(rotated).size > 0) {
+    const missing = (flags.tail ?? Infinity) - (readFileSync(path, 'latin1').split('\n').length - 1);
+    if (missing > 0) await show(rotated, startOfTail(rotated, missing), statOf(rotated).size);
+  }
   let file = statSync(path).ino;
   for (;;) {
     const { size, ino } = statOf(path);
     if (size < position || ino !== file) {
       // unless the log was deleted, a rotation has copied or renamed it, so its last lines are in the old file
-      const older = statOf(`${path}.1`);
-      if ((ino === file || older.ino === file) && older.size > position) await show(`${path}.1`, position, older.size);
+      const older = statOf(rotated);
+      if ((ino === file || older.ino === file) && older.size > position) await show(rotated, position, older.size);
       position = 0;
       file = ino;
     }

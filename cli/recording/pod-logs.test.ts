@@ -1,5 +1,5 @@
 import t from 'tap';
-import { lastPart, logsOf } from './pod-logs.ts';
+import { lastPart, logsOf, wantedLogs } from './pod-logs.ts';
 import { selectLines } from './recorded-nodes.ts';
 
 void t.test('logsOf lists the log of each container that has run, and the previous log after a restart', (t) => {
@@ -42,3 +42,14 @@ for (const [name, [query, text]] of Object.entries(cases)) {
     t.end();
   });
 }
+
+void t.test('a crashing pod’s log is wanted, however many pods have succeeded or not started', async (t) => {
+  const ran = [{ name: 'c', state: { terminated: {} } }];
+  const pod = (name: string, phase: string, containerStatuses: object[]) => ({
+    metadata: { name },
+    status: { phase, containerStatuses },
+  });
+  const others = Array.from({ length: 300 }, () => [pod('done', 'Succeeded', ran), pod('waits', 'Pending', [])]).flat();
+  const wanted = wantedLogs([...others, pod('crashes', 'Running', ran)] as never);
+  t.match([wanted.length, wanted[0]?.path], [200, /crashes/]);
+});

@@ -5,7 +5,7 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** Limits on the container logs in a recording. With more than `podsMax` pods, unready pods get priority. */
+/** Limits on a recording's container logs. With more than `podsMax` pods, unready ones come first and succeeded ones last. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;
@@ -39,6 +39,16 @@ export function logsOf({ metadata, status }: Pod): WantedLog[] {
   );
 }
 
+const rankOf = (pod: Pod): number => (pod.status?.phase === 'Succeeded' ? 2 : Number(isReady(pod)));
+
+export const wantedLogs = (all: readonly Pod[]): WantedLog[] =>
+  all
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .map(logsOf)
+    .filter((logs) => logs.length > 0)
+    .slice(0, podsMax)
+    .flat();
+
 /** Returns at most the last `bytesMax` bytes, starting at a line boundary. */
 export function lastPart(text: Buffer, bytesMax: number): Buffer {
   if (text.length <= bytesMax) return text;
@@ -49,8 +59,7 @@ export function lastPart(text: Buffer, bytesMax: number): Buffer {
 /** Reads the tails of all containers' logs. Those that cannot be read are left out. */
 export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
   const { items } = await client.resource(pods).list();
-  const worstFirst = items.sort((a, b) => Number(isReady(a)) - Number(isReady(b))).slice(0, podsMax);
-  const wanted = worstFirst.flatMap(logsOf);
+  const wanted = wantedLogs(items);
   const files: RecordedFile[] = [];
   const readNext = async (): Promise<void> => {
     for (let next = wanted.shift(); next !== undefined; next = wanted.shift()) {

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, mkdtempSync, openSync, readSync, readdirSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdtempSync, openSync, readSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
@@ -33,10 +33,14 @@ function endOfFile(file: string): Buffer {
   }
 }
 
+/** A log that was rotated a moment ago has most of its lines in the older file. */
+const endOfLog = (file: string): Buffer =>
+  lastPart(Buffer.concat([`${file}.1`, file].filter((each) => existsSync(each)).map(endOfFile)), logBytesMax);
+
 const componentLogs = ({ logDir }: Layout): RecordedFile[] =>
   readdirSync(logDir)
     .filter((name) => /^[\w.-]+\.log$/.test(name))
-    .map((name) => ({ path: `logs/${name}`, content: endOfFile(join(logDir, name)) }));
+    .map((name) => ({ path: `logs/${name}`, content: endOfLog(join(logDir, name)) }));
 
 async function saveStore(layout: Layout, folder: string): Promise<string> {
   const whole = join(folder, 'whole.db');
