@@ -163,7 +163,9 @@ export class FaultRunner {
       const lastedMs = nowMs() - begun.fromMs;
       const isCut = signal.aborted && lastedMs < durationMs;
       const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
-      const note = [cut, await injected.linger?.()].filter(Boolean).join('; ') || undefined;
+      // after an interruption, the little time that is left is for healing
+      const lingered = this.#run.signal.aborted ? undefined : await injected.linger?.();
+      const note = [cut, lingered].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);
       const problem = await injected.heal();
       record = { ...begun, toMs: nowMs(), note, problem };
