@@ -9,7 +9,7 @@ import type { Finding, Named } from './diagnosis.ts';
 
 const eventsMax = 10;
 const lineMax = 1000;
-/** More findings than this with the same cause are printed as one. */
+/** More findings than this with the same known cause are printed as one. */
 const alikeMax = 3;
 const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
@@ -74,8 +74,8 @@ function findingText(finding: Finding, alike: readonly Finding[], nowMs: number,
 
 /** Formats findings for a terminal. `paints` may color their first lines. */
 export function findingTexts(findings: readonly Finding[], nowMs: number, paints?: Paints): string[] {
-  const groups = grouped(findings, ({ severity, kind, namespace, what, why, advice }) =>
-    [severity, kind, namespace, what, why, advice].join('\n'),
+  const groups = grouped(findings, ({ severity, kind, namespace, name, what, advice, isCauseKnown, log }) =>
+    [severity, kind, namespace, what, advice, isCauseKnown && log === undefined ? '' : name].join('\n'),
   );
   return [...groups.values()].flatMap((group) =>
     group.length > alikeMax
