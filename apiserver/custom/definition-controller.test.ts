@@ -17,7 +17,7 @@ void t.test('a definition is established while the clean-up of another one hangs
   await create('a.example.com');
   let release = (): void => {};
   const hanging = new Promise<never[]>((resolve) => (release = () => resolve([])));
-  const { listNow } = InternalObjectStore.prototype;
+  const listNow = Reflect.get(InternalObjectStore.prototype, 'listNow');
   let hangs = false;
   t.capture(InternalObjectStore.prototype, 'listNow', function (this: InternalObjectStore, ...args: [string, string]) {
     hangs ||= args[0] === 'a.example.com';

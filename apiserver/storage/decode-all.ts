@@ -1,3 +1,4 @@
+import type { Clock } from '../../base/clock.ts';
 import { Slices } from '../../base/time/slices.ts';
 import { CachedObject, textOf } from './cached-object.ts';
 import type { KeyValue } from './etcd-client.ts';
@@ -23,4 +24,24 @@ export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): P
     shown.set(kv, new CachedObject(one.key, object, one.modRevision, one.lease, one.storedBytes, one.form));
   }
   return kvs.map((kv) => shown.get(kv) as CachedObject);
+}
+
+/** Decodes objects in time slices. Without a codec, an invalid one becomes undefined, and the caller reports it. */
+export async function decodeEach(
+  kvs: readonly KeyValue[],
+  codec: ObjectCodec | undefined,
+  clock: Clock,
+): Promise<(CachedObject | undefined)[]> {
+  if (codec !== undefined) return decodeAll(kvs, codec);
+  const slices = new Slices(clock);
+  const objects: (CachedObject | undefined)[] = [];
+  for (const kv of kvs) {
+    try {
+      objects.push(CachedObject.decode(kv));
+    } catch {
+      objects.push(undefined);
+    }
+    if (slices.isOver) await slices.next();
+  }
+  return objects;
 }

@@ -15,7 +15,7 @@ import {
   type StoreWatch,
 } from './etcd-client.ts';
 import { EventRing, type CacheEvent } from './event-ring.ts';
-import { decodeAll } from './decode-all.ts';
+import { decodeAll, decodeEach } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { OrderedMap } from './ordered-map.ts';
 import { PageReader } from './page-reader.ts';
@@ -343,28 +343,12 @@ export class WatchCache {
       .finally(() => this.#waitingBatches--);
   }
 
-  /** Decodes objects. An invalid one becomes undefined; its error is logged later, when its event is applied. */
-  async #decoded(kvs: readonly KeyValue[]): Promise<(CachedObject | undefined)[]> {
-    if (this.#codec !== undefined) return decodeAll(kvs, this.#codec);
-    const slices = new Slices(this.#clock);
-    const objects: (CachedObject | undefined)[] = [];
-    for (const kv of kvs) {
-      try {
-        objects.push(CachedObject.decode(kv));
-      } catch {
-        objects.push(undefined);
-      }
-      if (slices.isOver) await slices.next();
-    }
-    return objects;
-  }
-
   /** Decodes the objects of a batch asynchronously, and then applies its events in order. */
   async #decodeAndApply(events: readonly StoreEvent[], upTo: number, filling: number): Promise<void> {
     if (this.#stopped || filling !== this.#filling) return;
     try {
       const puts = events.filter(({ type }) => type === 'put').map(({ kv }) => kv);
-      const objects = await this.#decoded(puts);
+      const objects = await decodeEach(puts, this.#codec, this.#clock);
       if (filling !== this.#filling) return;
       this.#apply(events, upTo, new Map(puts.map((kv, i) => [kv, objects[i]])));
     } catch (error) {

@@ -5,7 +5,7 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** Limits on a recording's container logs. With more than `podsMax` pods, unready ones come first and succeeded ones last. */
+/** Limits on a recording's container logs. Unready pods get priority, and succeeded ones come last. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;

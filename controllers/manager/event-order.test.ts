@@ -45,7 +45,7 @@ function start(test: Test, make: (context: ControllerContext) => Controller) {
     informers,
     show: (ref: ResourceRef, object: object) => informers.set(ref, object),
     written: (verb: string) => calls.filter((call) => call.verb === verb).map(({ object }) => object),
-    async pass(ms: number) {
+    pass: async (ms: number) => {
       for (let step = 0; step < 20; step++) {
         await nextTurn();
         clock.advance(ms / 20);
@@ -155,5 +155,5 @@ void t.test('a volume is released if its claim is deleted before they are bound'
   await pass(1000);
   informers.delete(refs.persistentVolumeClaims, claim);
   await pass(1000);
-  t.match(written('updateStatus persistentvolumes').at(-1), { status: { phase: 'Released' } });
+  t.hasStrict(written('updateStatus persistentvolumes').at(-1), { status: { phase: 'Released' } });
 });

@@ -233,10 +233,11 @@ void t.test('a pod is admitted if it requires a label that its node has just rec
 });
 
 void t.test('a kubelet that has not read its Node yet refuses no pod for a missing label', async (t) => {
-  const { create, phase, server, kubelet, restart } = await startNode(t);
+  const node = await startNode(t);
+  const { create, phase, server, kubelet } = node;
   await kubelet.registered;
   server.store.patch(nodes, '', 'n1', { metadata: { labels: { disk: 'ssd' } } }, '');
-  await restart(async () => {
+  await node.restart(async () => {
     server.intercept = (_, path) =>
       path.startsWith('/api/v1/nodes') ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
     create('fits', { nodeSelector: { disk: 'ssd' } });
@@ -294,7 +295,7 @@ void t.test('the probes of a container end if it is removed while it runs', asyn
   const cri = createCriClient(kubelet.runtimeEndpoint);
   t.teardown(() => cri.close());
   const { id, podSandboxId } = (await cri.call('ListContainers', {})).containers[0]!;
-  const { calls } = t.capture(ProbeManager.prototype, 'forget', ProbeManager.prototype.forget);
+  const { calls } = t.capture(ProbeManager.prototype, 'forget', Reflect.get(ProbeManager.prototype, 'forget'));
   await cri.call('RemovePodSandbox', { podSandboxId });
   await eventually('its probes end', () => calls.some(({ args }) => args[0] === id));
   t.pass();

@@ -236,7 +236,7 @@ void t.test('a selector over the initial objects lets other work run, and loses 
 
   // each object now uses up a time slice
   let aheadMs = 0;
-  const { monotonicMs } = systemClock;
+  const monotonicMs = systemClock.monotonicMs.bind(systemClock);
   t.capture(systemClock, 'monotonicMs', () => monotonicMs() + (aheadMs += 10));
   const slices = t.capture(Slices.prototype, 'next', async () => {
     if (slices.calls.length === 3) await create('g', { chosen: 'yes' });

@@ -55,6 +55,15 @@ function confirmed(
   return { claimOf, volumeOf };
 }
 
+/** Returns the keys of the volumes that name a claim which does not name a volume yet. */
+const reservedFor = ({ metadata, spec }: PersistentVolumeClaim, volumes: Lister<PersistentVolume>): string[] =>
+  spec?.volumeName
+    ? []
+    : volumes
+        .list()
+        .filter((volume) => volume.spec?.claimRef?.uid === metadata?.uid)
+        .map(keyOf);
+
 /**
  * Binds claims to volumes. It has one worker, so that no two claims get the same volume. Keys with a slash name claims,
  * and the other keys name volumes.
@@ -98,17 +107,7 @@ export function persistentVolumeController(context: ControllerContext): Controll
       watch(persistentVolumeClaims, {
         wakes: (claim) => [keyOf(claim), ...(claim.spec?.volumeName ? [claim.spec.volumeName] : [])],
       }),
-      // a claim that is deleted before it is bound does not name its volume
-      watch(persistentVolumeClaims, {
-        on: ['deleted'],
-        wakes: ({ metadata, spec }) =>
-          spec?.volumeName
-            ? []
-            : volumes
-                .list()
-                .filter((volume) => volume.spec?.claimRef?.uid === metadata?.uid)
-                .map(keyOf),
-      }),
+      watch(persistentVolumeClaims, { on: ['deleted'], wakes: (claim) => reservedFor(claim, volumes) }),
       watch(persistentVolumes, {
         wakes(volume) {
           const ref = volume.spec?.claimRef;

@@ -10,7 +10,7 @@ const pod = (uid: string, version: number) => ({
   metadata: { name: 'db-0', namespace: 'default', uid, resourceVersion: String(version) },
 });
 
-/** Plays the lists in order, and the events as the first watch. Resolves once the record has `wanted` as its live uids. */
+/** Plays the lists in order, and the events as the first watch. `wanted` are the uids that must be left. */
 async function play(test: Test, lists: (object[] | Error)[], events: (object | Error)[], wanted: string) {
   const resource = {
     async list() {

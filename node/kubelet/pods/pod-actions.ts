@@ -390,11 +390,10 @@ export class PodActions {
   }
 
   #run(action: () => Promise<void>, uid: string): void {
-    const { changed } = this.#options;
     void action()
       .catch((error: unknown) => this.#pauseAfter(uid, error))
       .finally(() => {
-        if (!this.#closing.signal.aborted) changed(uid);
+        if (!this.#closing.signal.aborted) this.#options.changed(uid);
       });
   }
 }

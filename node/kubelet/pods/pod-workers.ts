@@ -14,7 +14,7 @@ import { WorkQueue } from '../../../client/work-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
 import { checkArrivedImages } from '../images/arrived-images.ts';
-import { isExited, isRunning, observePod, readySandbox, withEndTimes } from '../plan/observed-pod.ts';
+import { isExited, observePod, withEndTimes } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
@@ -22,7 +22,6 @@ import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
 import type { KubeletActivity } from '../metrics/activity.ts';
 import type { PodActions } from './pod-actions.ts';
 import type { PodFiles } from '../pod-files.ts';
-import { podIpsOf } from '../status/pod-ips.ts';
 import { newRecord, noteEdits } from '../plan/pod-record.ts';
 import type { Failure, PodRecord } from '../plan/pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
@@ -32,6 +31,7 @@ import type { Holder } from '../plan/resize-order.ts';
 import { asksForResize, memoryInUse } from '../plan/resize.ts';
 import type { ResizePending } from '../plan/pod-record.ts';
 import type { ProbeManager } from '../probes/probe-manager.ts';
+import { watchProbes } from '../probes/watch-probes.ts';
 import { statusPatch } from '../status/status-patch.ts';
 
 export interface PodWorkersOptions {
@@ -184,7 +184,7 @@ export class PodWorkers {
     const observed = withEndTimes(await this.#observe(record), correct, clock);
     const deadlineMs = asElapsed(deadlineMsOf(record.pod, correct), clock);
     record.simulatedBecause = observed.sandboxes[0]?.annotations[simulatedBecauseAnnotation];
-    this.#watchProbes(record, observed);
+    watchProbes(this.#options, record, observed);
     const { pod } = record;
     if (pod === undefined || record.deleted) {
       await this.#end(record, observed, orphanGraceMs);
@@ -274,25 +274,6 @@ export class PodWorkers {
     const message = 'Pod was active on the node longer than the specified deadline';
     record.failure = { reason: 'DeadlineExceeded', message };
     this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);
-  }
-
-  #watchProbes(record: PodRecord, observed: ObservedPod): void {
-    const { probes } = this.#options;
-    const { pod } = record;
-    const containers = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
-    const ids = observed.containers.map(({ id }) => id);
-    for (const id of record.containerIds) if (!ids.includes(id)) probes.forget(id);
-    record.containerIds = ids;
-    for (const found of observed.containers) {
-      const container = containers.find(({ name }) => name === found.metadata.name);
-      if (!pod || !container || !isRunning(found)) {
-        probes.forget(found.id);
-        continue;
-      }
-      if (record.startHooks.has(found.id)) continue; // probes begin only after the postStart hook
-      const [podIp = ''] = podIpsOf(pod, readySandbox(observed), this.#options.hostIps);
-      probes.watch({ pod, container, containerId: found.id, podIp }, found.startedAt / 1e6);
-    }
   }
 
   async #statusInput(record: PodRecord, pod: Pod, observed: ObservedPod, ending: boolean): Promise<StatusInput> {

@@ -88,12 +88,14 @@ export class ContainerLog {
 
   async close(): Promise<void> {
     const time = rfc3339Micro(this.#clock.nowMs());
-    await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]).finally(() =>
-      this.#next(async () => {
+    try {
+      await this.#append([...this.#entries.stdout.end(time), ...this.#entries.stderr.end(time)]);
+    } finally {
+      await this.#next(async () => {
         await this.#file?.close();
         this.#file = undefined;
-      }),
-    );
+      });
+    }
   }
 
   #append(entries: readonly Buffer[]): Promise<void> {
