@@ -7,7 +7,7 @@ import { PriorityLevel } from './priority-level.ts';
 const limitResponse = { type: 'Queue', queuing: { queues: 128, handSize: 4, queueLengthLimit: 50 } };
 const configuration = { metadata: { name: 'l' }, spec: { type: 'Limited', limited: { limitResponse } } };
 
-void t.test('a quiet client is served during another’s overload, whoever overloaded the level before', async (t) => {
+void t.test('quiet clients are served during an overload, whoever overloaded the level before', async (t) => {
   const clock = new TestClock();
   const level = new PriorityLevel(configuration, clock);
   level.reconfigure(configuration, { nominal: 4, min: 4, max: 4 });
@@ -25,8 +25,8 @@ void t.test('a quiet client is served during another’s overload, whoever overl
   for (let round = 0; round < 12; round++) {
     const busy = random.below(3);
     const untilMs = clock.nowMs() + 20_000 + random.below(100_000);
-    for (let i = 0; i < 30; i++) void send(`client ${busy}`, untilMs);
-    void send(`client ${(busy + 1 + random.below(2)) % 3}`, untilMs);
+    for (let i = 0; i < 16; i++) void send(`client ${busy}`, untilMs);
+    for (let i = 1; i <= 1 + 7 * (round % 3); i++) void send(`client ${i < 3 ? (busy + i) % 3 : i}`, untilMs);
     while (clock.nowMs() < untilMs + 20_000) {
       await nextTurn();
       clock.advance(500);

@@ -189,10 +189,11 @@ export class PriorityLevel {
 
   #enqueue(queue: Queue, request: SeatRequest): Promise<(() => void) | Rejection> {
     if (queue.waiting.length === 0 && queue.executing === 0) {
-      // an idle queue starts level with the active ones: it earns nothing by idling, and owes nothing for earlier work
+      // raise an idle queue's `virtualWork` to the minimum of the active queues, so that idling earns it no priority
       const active = this.#queues.filter(({ waiting, executing }) => waiting.length > 0 || executing > 0);
       const least = active.reduce((min, { virtualWork }) => Math.min(min, virtualWork), Infinity);
-      queue.virtualWork = least === Infinity ? 0 : least;
+      if (least !== Infinity) queue.virtualWork = Math.max(queue.virtualWork, least);
+      else for (const each of this.#queues) each.virtualWork = 0; // an earlier overload must not count in this one
     }
     return new Promise((resolve) => {
       const leave = (): boolean => {

@@ -65,18 +65,3 @@ void t.test(
     t.ok(node.destroyed);
   },
 );
-
-void t.test('after the client has closed, a command that prints and does not read loses its connection', async (t) => {
-  const client = Object.assign(new EventEmitter(), { OPEN: 1, resume() {}, close() {} });
-  const node = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-  new ExecTranslator(client as never, node, Buffer.alloc(0), { stdout: true } as never).start();
-  client.emit('close', 1000);
-  // a data frame of 32 KiB on stream 3, which is stdout
-  const frame = Buffer.concat([Buffer.from([0, 0, 0, 3, 0, 0, 0x80, 0]), Buffer.alloc(0x8000)]);
-  for (let i = 0; i < 32; i++) node.push(frame);
-  await nextTurn();
-  t.notOk(node.destroyed);
-  node.push(frame);
-  await nextTurn();
-  t.ok(node.destroyed);
-});

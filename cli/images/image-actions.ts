@@ -72,7 +72,6 @@ export async function load(sources: readonly string[]): Promise<void> {
   await withStore(async (store) => {
     warnAboutOwnership(store);
     warnAboutSudo();
-    if (clusters.length > 0) await stopSharingRemoved(store);
     for (const text of sources) {
       const source = await openSource(text);
       if (clusters.length === 0) await loadInto(store, source);
@@ -86,9 +85,9 @@ export async function loadShared(name: string): Promise<void> {
   await withStore((store) => store.load(process.stdin, name || undefined));
 }
 
-async function stopSharingRemoved(store: ImageStore): Promise<void> {
+async function stopSharing(images: readonly NamedImage[]): Promise<void> {
   const clusters = linkedClusters(warn);
-  if (clusters.length > 0) (await import('./share-image.ts')).shareOnly(clusters, await store.list());
+  if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
 
 /** Shows the progress of a pull in one line of the terminal. The returned function clears that line. */
@@ -157,7 +156,7 @@ export async function remove(references: readonly string[]): Promise<void> {
       if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);
       if (images.findIndex((other) => other?.id === image.id) < i) continue;
       await store.remove(image.id);
-      await stopSharingRemoved(store);
+      await stopSharing([image]);
       print(`Removed ${nameOf(image)}`);
     }
   });
@@ -168,7 +167,7 @@ export async function prune({ all = false }: { all?: boolean }): Promise<void> {
   await withStore(async (store) => {
     const before = await store.usedBytes();
     const pruned = await store.prune({ all });
-    await stopSharingRemoved(store);
+    await stopSharing(pruned);
     for (const image of pruned) print(`Removed ${nameOf(image)}`);
     const freed = Math.max(0, before - (await store.usedBytes()));
     print(`Removed ${counted(pruned.length, 'image')}, which frees ${sizeText(freed)}`);

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { print } from '../../base/print.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { archivesOf, forgetArchives, shareArchive } from '../../cluster/machines/machines.ts';
+import { forgetArchives, shareArchive } from '../../cluster/machines/machines.ts';
 import type { NamedImage } from '../../node/images/image-records.ts';
 import type { ImageSource } from './image-source.ts';
 
@@ -38,11 +38,7 @@ export async function loadAndShare(
   }
 }
 
-/** Deletes the archives of images that have left the store, also if a node's garbage collection has removed them. */
-export function shareOnly(clusters: readonly Layout[], stored: readonly NamedImage[]): void {
-  const kept = new Set(stored.flatMap(({ id, names }) => [id, ...names]));
-  for (const layout of clusters) {
-    const gone = archivesOf(layout).flatMap(({ names }) => names.filter((name) => !kept.has(name)));
-    forgetArchives(layout, gone);
-  }
+/** Stops offering these images to machines that join the clusters later. */
+export function stopSharing(clusters: readonly Layout[], images: readonly NamedImage[]): void {
+  for (const layout of clusters) forgetArchives(layout, namesOf(images));
 }

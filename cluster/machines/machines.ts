@@ -8,7 +8,7 @@ export { type JoinOptions, describeJoin, joinCluster } from './join.ts';
 export { checkResumesJoin } from '../plan/plan-join.ts';
 export { planLeave, planRemoval } from './remove-machine.ts';
 export { nextVoterChange } from '../members/table-changes.ts';
-export { archivesOf, forgetArchives, shareArchive } from './shared-images.ts';
+export { forgetArchives, shareArchive } from './shared-images.ts';
 export { askMachines } from '../members/status/machine-report.ts';
 export { type Finding, chooseSurvivor, highestTermOf } from '../plan/choose-survivor.ts';
 export { type ObservedForRecovery, planRecovery } from '../plan/plan-recovery.ts';

@@ -1,9 +1,9 @@
 import { isSidecar, restartPolicyOf, restartsOnExit } from '../../../api/pods/restart-policy.ts';
-import type { Container, Pod, Volume } from '../../../api/types/core-v1.ts';
+import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
-import { isMadeOfObjects, mountedVolumes } from './mounted-volumes.ts';
+import { mountedVolumes } from './mounted-volumes.ts';
 import { planEnd } from './plan-end.ts';
 import type { PodRecord, ProbeResults } from './pod-record.ts';
 import { resizeOf } from './resize.ts';
@@ -289,13 +289,11 @@ function planContainers(input: PlanInput, sandboxId: string, round: number): Pla
   return { actions: [...planner.actions, ...outdated(observed)], wakeAtMs: planner.wakeAtMs, finished: false };
 }
 
-/** Mounts the pod's volumes before anything starts, and again for a pod that an earlier kubelet has started. */
-function mountFirst({ pod, observed, record, nowMs }: PlanInput, next: Plan): Plan {
+/** Mounts the pod's volumes before anything starts. */
+function mountFirst({ pod, record, nowMs }: PlanInput, next: Plan): Plan {
   const needsVolumes = ({ type }: Action): boolean => type === 'create-sandbox' || type === 'start-container';
-  const missing = mountedVolumes(pod).filter(({ name }) => !record.volumes.has(name));
-  // size limits and metrics need the paths of these volumes
-  const isMeasured = (volume: Volume): boolean => !isMadeOfObjects(volume) && observed.containers.some(isRunning);
-  if (missing.length === 0 || !(next.actions.some(needsVolumes) || missing.some(isMeasured))) return next;
+  if (!next.actions.some(needsVolumes)) return next;
+  if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) return next;
   const others = next.actions.filter((action) => !needsVolumes(action));
   const retryAtMs = record.mountFailure?.retryAtMs ?? 0;
   if (retryAtMs > nowMs) return { ...next, actions: others, wakeAtMs: Math.min(next.wakeAtMs, retryAtMs) };

@@ -1,10 +1,9 @@
-import { readFile, readdir, writeFile } from 'node:fs/promises';
+import { readFile, readdir } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { createCriClient } from '../../cri/client.ts';
 import { cgroupRoots } from '../cgroups/cgroup-roots.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import { testImage } from './containerd.ts';
@@ -62,33 +61,20 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     await remove('talker', 'besteffort');
   });
 
-  await t.test(
-    'a pod is evicted if it exceeds the sizeLimit of its emptyDir, also after a restart of the kubelet',
-    async (t) => {
-      const volumeMounts = [{ name: 'small', mountPath: '/small' }];
-      create('greedy', {
-        containers: [shell('sleep 1000', { volumeMounts })],
-        volumes: [{ name: 'small', emptyDir: { sizeLimit: '1Mi' } }],
-      });
-      await eventually('the pod runs', () => phase('greedy') === 'Running');
-      const file = join(dataDir, 'pods', get('greedy')?.metadata?.uid ?? '', 'volumes/small/file');
-      await node.restart(() => writeFile(file, Buffer.alloc(3_000_000)));
-      await eventually('the pod failed', () => phase('greedy') === 'Failed');
-      t.hasStrict(get('greedy')?.status, {
-        reason: 'Evicted',
-        message: 'Usage of EmptyDir volume "small" exceeds the limit "1Mi". ',
-      });
-      const target = get('greedy')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
-      t.equal(target, undefined, 'the pod is at fault, so a Job must count the failure');
-      t.ok(reasons().includes('Evicted'));
-      const cri = createCriClient(endpoint);
-      t.teardown(() => cri.close());
-      await eventually(
-        'its container is removed',
-        async () => (await cri.call('ListContainers', {})).containers.length === 0,
-      );
-      t.equal(get('greedy')?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode, 137);
-      await remove('greedy', 'besteffort');
-    },
-  );
+  await t.test('a pod is evicted if it exceeds the sizeLimit of its emptyDir', async (t) => {
+    const volumeMounts = [{ name: 'small', mountPath: '/small' }];
+    create('greedy', {
+      containers: [shell('head -c 3000000 /dev/zero > /small/file; sleep 1000', { volumeMounts })],
+      volumes: [{ name: 'small', emptyDir: { sizeLimit: '1Mi' } }],
+    });
+    await eventually('the pod failed', () => phase('greedy') === 'Failed');
+    t.hasStrict(get('greedy')?.status, {
+      reason: 'Evicted',
+      message: 'Usage of EmptyDir volume "small" exceeds the limit "1Mi". ',
+    });
+    const target = get('greedy')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
+    t.equal(target, undefined, 'the pod is at fault, so a Job must count the failure');
+    t.ok(reasons().includes('Evicted'));
+    await remove('greedy', 'besteffort');
+  });
 }

@@ -224,9 +224,8 @@ export class Sandboxes {
   }
 
   async #removeCgroup(cgroup: string): Promise<void> {
-    if (!cgroup.startsWith(`${ownCgroup}/`)) return; // the kubelet has created it, with the pod's limits
     await this.#options.cgroups.removeEmpty(cgroup);
-    await this.#options.cgroups.removeEmpty(ownCgroup);
+    if (cgroup.startsWith(`${ownCgroup}/`)) await this.#options.cgroups.removeEmpty(ownCgroup);
   }
 
   async #releaseNamespaces(id: string, ips: readonly string[]): Promise<void> {
