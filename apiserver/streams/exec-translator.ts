@@ -34,8 +34,6 @@ export class ExecTranslator {
   readonly #errorChunks: Buffer[] = [];
   #errorBytes = 0;
   #open = 0;
-  /** the bytes of output since the client has closed; undefined until then */
-  #unsentBytes: number | undefined;
 
   constructor(client: WebSocket, upstream: Duplex, head: Buffer, options: StreamOptions) {
     this.#options = options;
@@ -53,7 +51,6 @@ export class ExecTranslator {
     const close = (): void => void this.#upstream.destroy();
     if (this.#upstream.destroyed) return;
     // the node has yet to read the client's last input
-    this.#unsentBytes = 0;
     const timeoutMs = code === brokenConnection || this.#options.tty ? afterBreakMs : lastBytesMs;
     this.#upstream.once('close', startTimer(timeoutMs, close, false)).resume();
     this.#spdy.closeWhenRead();
@@ -78,12 +75,6 @@ export class ExecTranslator {
   #openOutput({ name, number }: Output): void {
     this.#open++;
     const data = (chunk: Buffer): void => {
-      if (this.#unsentBytes !== undefined) {
-        // a command that prints instead of reading its input would keep the connection open
-        this.#unsentBytes += chunk.length;
-        if (this.#unsentBytes > waitingBytesMax) this.#upstream.destroy();
-        return;
-      }
       this.#channels.send(number, chunk, () => {
         if (this.#channels.waitingBytes <= waitingBytesMax) this.#upstream.resume();
       });
