@@ -70,6 +70,7 @@ void t.test('a toleration of a new taint counts from that taint, not from an old
     { key: 'old', operator: 'Exists' },
     { key: 'new', operator: 'Exists', tolerationSeconds: 60 },
   ];
+  await pass(1000);
   taint('old');
   show(pods, { metadata: named('p'), spec: { nodeName: 'n', tolerations } });
   await pass(3_600_000);
@@ -99,7 +100,7 @@ void t.test('Endpoints drop a pod that is deleted before the cache shows that th
 
 const surge = { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } };
 for (const [ref, make, spec] of [
-  [refs.replicaSets, replicaSetController, { replicas: 1 }],
+  [refs.replicaSets, replicaSetController, { replicas: 5 }],
   [refs.daemonSets, daemonSetController, surge],
 ] as const) {
   void t.test(`${ref.resource} replace pods that their node refuses, but not at full speed`, async (t) => {
@@ -120,7 +121,8 @@ for (const [ref, make, spec] of [
         if (pod) informers.delete(pods, pod);
       }
     }
-    t.ok(shown >= 2 && shown <= 4, `${shown} pods in 3 s`);
+    const rounds = shown / ('replicas' in spec ? spec.replicas : 1);
+    t.ok(rounds >= 2 && rounds <= 4, `${shown} pods in 3 s`);
   });
 }
 

@@ -66,6 +66,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
   readonly #expectations: Expectations;
   /** the number of pods that the last sync found, by owner */
   readonly #counts = new Map<string, number>();
+  readonly #pausedUntilMs = new Map<string, number>();
+  #enqueue: Enqueue = () => {};
 
   constructor(context: ControllerContext, options: OwnedPodsOptions<O>) {
     this.#options = options;
@@ -79,6 +81,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
   }
 
   subscribe(enqueue: Enqueue): void {
+    this.#enqueue = enqueue;
     const wake = (owner: O): void => enqueue(keyOf(owner), this.#delayMsOf(keyOf(owner)));
     const deleted = (pod: Pod): void => {
       const owner = this.ownerOf(pod);
@@ -97,8 +100,9 @@ export class OwnedPods<O extends KubeObject> implements Source {
       },
       updated: (before, pod) => {
         if (isLeaving(pod)) return deleted(pod);
-        for (const owner of this.#owners.concernedBy(pod, before))
-          enqueue(keyOf(owner), isRefused(pod) ? refusedDelayMs : this.#delayMsOf(keyOf(owner)));
+        const owner = isRefused(pod) && !isRefused(before) ? this.ownerOf(pod) : undefined;
+        if (owner) this.#pausedUntilMs.set(keyOf(owner), this.#context.clock.monotonicMs() + refusedDelayMs);
+        this.#owners.concernedBy(pod, before).forEach(wake);
       },
       deleted,
     });
@@ -113,9 +117,14 @@ export class OwnedPods<O extends KubeObject> implements Source {
     return Math.max(sizeMs, this.#options.delayMs ?? 0);
   }
 
-  /** False while the cache does not show our last creations and deletions. A sync now would repeat them. */
+  /**
+   * False while the cache does not show our last creations and deletions. A sync now would repeat them.
+   * Also false shortly after a node has refused a pod. In both cases the owner is enqueued again.
+   */
   isCurrent(key: string): boolean {
-    return this.#expectations.satisfied(key);
+    const pauseMs = (this.#pausedUntilMs.get(key) ?? 0) - this.#context.clock.monotonicMs();
+    if (pauseMs > 0) this.#enqueue(key, pauseMs);
+    return pauseMs <= 0 && this.#expectations.satisfied(key);
   }
 
   /** True if this controller has deleted the pod, but the cache does not show that yet. */
@@ -126,6 +135,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
   forget(key: string): void {
     this.#expectations.forget(key);
     this.#counts.delete(key);
+    this.#pausedUntilMs.delete(key);
   }
 
   ownerOf(pod: Pod): O | undefined {

@@ -20,14 +20,17 @@ export function endpointsController(context: ControllerContext): Controller {
   const triggerTimes = new TriggerTimes();
   /** for each deleted Service, the uid of the Endpoints that it had at that moment */
   const abandoned = new Map<string, string | undefined>();
+  /** the Endpoints whose last update by us the cache does not show yet */
+  const updated = new Set<string>();
   const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
   return reconciler(context, {
     name: 'endpoints',
     for: services,
-    // Our own update wakes us too, because a sync before its event has compared with the old Endpoints.
     watches: [
       podsOfServices(informers.informer(services).lister),
-      watch(endpoints, { on: ['updated', 'deleted'], wakes: keyOf }),
+      watch(endpoints, { on: ['deleted'], wakes: keyOf }),
+      // a sync between our update and its event has compared with the old Endpoints
+      watch(endpoints, { on: ['updated'], when: (object) => updated.delete(keyOf(object)), wakes: keyOf }),
     ],
     // Also check all existing Endpoints, because their Service may have been deleted while no controller was running.
     listKeys: () => known.list().map(keyOf),
@@ -41,6 +44,7 @@ export function endpointsController(context: ControllerContext): Controller {
       if (sameEndpoints(current, desired)) return;
       const object = withTriggerTime(desired, triggerTime);
       if (current) {
+        updated.add(key);
         await resource.update(object);
         return;
       }
@@ -54,6 +58,7 @@ export function endpointsController(context: ControllerContext): Controller {
     },
     forget(key) {
       triggerTimes.forget(key);
+      updated.delete(key);
       abandoned.set(key, endpointsOf(key)?.metadata?.uid);
     },
     async gone(key) {

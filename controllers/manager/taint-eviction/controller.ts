@@ -30,8 +30,9 @@ export function taintEvictionController(context: ControllerContext): Controller 
 
   const podsOfTainted = ({ metadata }: Node): string[] => {
     const name = metadata?.name ?? '';
-    const firstSeen = ({ key }: Taint): string =>
-      taintsByNode.get(name)?.find((old) => old.key === key)?.timeAdded ?? new Date(clock.nowMs()).toISOString();
+    const firstSeen = ({ key, value }: Taint): string =>
+      taintsByNode.get(name)?.find((old) => old.key === key && old.value === value)?.timeAdded ??
+      new Date(clock.nowMs()).toISOString();
     const taints = noExecuteTaints(machines.get(name)).map((taint) => ({ timeAdded: firstSeen(taint), ...taint }));
     if (taints.length === 0) {
       taintsByNode.delete(name);
