@@ -84,4 +84,8 @@ void t.test('a pod gets its old limits back after a partly failed resize', async
   await resize({ cpu: '100m', memory: '1Mi' });
   await resize(both);
   t.equal(readFileSync(`${folder}/cpu.max`, 'utf8'), '50000 100000');
+
+  rmSync(folder, { recursive: true });
+  await resize(both);
+  t.equal(readFileSync(`${folder}/cpu.max`, 'utf8'), '50000 100000', 'also after the runtime has removed the cgroup');
 });

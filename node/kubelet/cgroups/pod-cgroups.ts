@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { podRequests } from '../../../api/pods/pod-resources.ts';
@@ -120,7 +121,9 @@ export class PodCgroups {
   async #set(path: string, limits: CgroupLimits): Promise<void> {
     const { roots, log } = this.#options;
     const wanted = JSON.stringify(limits);
-    if (this.#limits.get(path) === wanted) return;
+    // the runtime removes a pod's cgroup together with a sandbox that has failed or ended
+    const folders = controllers.flatMap((controller) => roots.folders.get(controller) ?? []);
+    if (this.#limits.get(path) === wanted && folders.every((root) => existsSync(join(root, path)))) return;
     this.#limits.set(path, ''); // the limits are unknown until all files are written
     let isWritten = true;
     const files = limitFiles(limits, roots.isUnified);

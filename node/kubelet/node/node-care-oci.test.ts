@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -88,6 +88,26 @@ else {
         join(node.dataDir, 'pods', get(name)?.metadata?.uid ?? '', 'volumes/scratch');
       t.notOk(existsSync(folder('greedy')), 'the volumes of a pod that has ended are gone');
       for (const name of ['modest', 'limited', 'writer', 'greedy']) await node.end(name);
+    },
+  );
+
+  void t.test(
+    'a size limit applies after a restart of the kubelet, and frees the evicted container',
+    options,
+    async (t) => {
+      const node = await startOciNode(t, { settings: { ...defaultSettings, evictionHard: {} } });
+      await node.load(image);
+      const volumes = [{ name: 'scratch', emptyDir: { sizeLimit: '1Mi' } }];
+      const { metadata } = node.create('limited', { containers: shell('true', { volumeMounts }), volumes });
+      await eventually('the pod runs', () => node.phase('limited') === 'Running');
+      await node.restart();
+      writeFileSync(join(node.dataDir, 'pods', metadata?.uid ?? '', 'volumes/scratch/file'), Buffer.alloc(3 << 20));
+      await eventually('the pod failed', () => node.phase('limited') === 'Failed');
+      const cri = createCriClient(node.kubelet.runtimeEndpoint);
+      const isRemoved = async (): Promise<boolean> => (await cri.call('ListContainers', {})).containers.length === 0;
+      await eventually('its container is removed', isRemoved).finally(() => cri.close());
+      t.equal(node.statusOf('limited')?.state?.terminated?.exitCode, 137);
+      await node.end('limited');
     },
   );
 

@@ -144,10 +144,10 @@ export class PodActions {
    * After `refreshMsMax` it resolves and the refresh continues in the background, because a CSI driver may hang.
    */
   async refreshVolumes(record: PodRecord, pod: Pod): Promise<void> {
-    const { files, sources, node, clock, csi, userNamespaces } = this.#options;
+    const { files, sources, node, clock, log, csi, userNamespaces } = this.#options;
     if (this.#closing.signal.aborted) return;
     const podDir = files.podDir(record.uid);
-    const warn = (message: string): void => this.#eventsOf(pod)('Warning', 'FailedMount', message);
+    const warn = (message: string): void => this.#eventsOf(pod)('Warning', 'FailedVolumeRefresh', message);
     const context = {
       pod,
       podDir,
@@ -163,7 +163,7 @@ export class PodActions {
       .then(() => userNamespaces.giveFiles(pod))
       .then(() => expandLocalVolumes(this.#options, pod, podDir))
       .then(() => csi?.refresh(pod, podDir))
-      .catch((error: unknown) => warn(messageOf(error)))
+      .catch((error: unknown) => log.debug({ pod: keyOf(pod), error: messageOf(error) }, 'could not update a volume'))
       .finally(() => record.refreshes.delete(refresh));
     record.refreshes.add(refresh);
     await atMost(refreshMsMax, refresh, clock);

@@ -349,8 +349,8 @@ export class PodWorkers {
     }
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);
-    if (pod?.status?.reason === 'Evicted' && isPodFinished(pod)) {
-      // the containers' files may be why the pod was evicted
+    if (pod?.status?.reason === 'Evicted' && isPodFinished(pod) && record.failure?.isDisruption === false) {
+      // the pod has exceeded a storage limit, and each replacement may leave as much
       for (const { id } of observed.containers)
         await this.#options.actions.perform(record, observed, { type: 'remove-container', id });
     }

@@ -35,8 +35,8 @@ void t.test('a terminating pod gets changes, and an event if a refresh fails', a
   setData({ a: '2' });
   await eventually('the file has the new content', () => valueIn('a') === '2');
   setData({ renamed: '3' });
-  await eventually('an event', () => events().some(({ reason }) => reason === 'FailedMount'));
-  t.match(events().find(({ reason }) => reason === 'FailedMount')?.message, /volume "v" : .*\ba\b/);
+  await eventually('an event', () => events().some(({ reason }) => reason === 'FailedVolumeRefresh'));
+  t.match(events().find(({ reason }) => reason === 'FailedVolumeRefresh')?.message, /volume "v" : .*\ba\b/);
   t.equal(valueIn('a'), '2');
 });
 

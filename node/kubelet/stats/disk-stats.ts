@@ -64,10 +64,12 @@ export class DiskStats {
     for (const { name } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
       logs.set(name, await folderUsage(join(files.logDir(pod), name)));
     }
-    const paths = volumesOf(metadata?.uid ?? '');
+    const uid = metadata?.uid ?? '';
+    const paths = volumesOf(uid);
     const volumes: VolumeStats[] = [];
     for (const volume of spec?.volumes ?? []) {
-      const path = paths.get(volume.name);
+      // `paths` is empty for a pod that an earlier kubelet has started, but an emptyDir's size limit must still apply
+      const path = paths.get(volume.name) ?? (volume.emptyDir && join(files.podDir(uid), 'volumes', volume.name));
       if (path === undefined || !(isCounted(volume) || isOwnFileSystem(volume))) continue;
       const found = await this.#volume(pod, volume, path, time);
       if (found) volumes.push(found);
