@@ -72,11 +72,17 @@ function findingText(finding: Finding, alike: readonly Finding[], nowMs: number,
   return [place === '' ? head : `${head}  (${place})`, ...lines.map((line) => `    ${line}`)].join('\n');
 }
 
+function causeKeyOf({ severity, kind, namespace, name, what, why, advice, field, isCauseKnown, log }: Finding): string {
+  // the API server's refusal of a pod quotes the generated name
+  const reason = why.replaceAll(/"[^"]*"/g, (quoted) => (quoted.startsWith(`"${name}-`) ? '' : quoted));
+  return [severity, kind, namespace, what, reason, advice, field, isCauseKnown && log === undefined ? '' : name].join(
+    '\n',
+  );
+}
+
 /** Formats findings for a terminal. `paints` may color their first lines. */
 export function findingTexts(findings: readonly Finding[], nowMs: number, paints?: Paints): string[] {
-  const groups = grouped(findings, ({ severity, kind, namespace, name, what, advice, isCauseKnown, log }) =>
-    [severity, kind, namespace, what, advice, isCauseKnown && log === undefined ? '' : name].join('\n'),
-  );
+  const groups = grouped(findings, causeKeyOf);
   return [...groups.values()].flatMap((group) =>
     group.length > alikeMax
       ? group.slice(0, 1).map((first) => findingText(first, group.slice(1), nowMs, paints))

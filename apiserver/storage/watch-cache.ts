@@ -88,6 +88,7 @@ export class WatchCache {
    * the keys that could not be decrypted or decoded, with the reason. Lists must report them, not silently omit them
    */
   readonly #unreadable = new Map<string, string>();
+  #retries = 0;
   #cancelTimer: (() => void) | undefined;
   #cancelProgress: (() => void) | undefined;
 
@@ -172,8 +173,8 @@ export class WatchCache {
 
   /** Lists again if an object has become readable, because its encryption key was added to the configuration. */
   async #retryUnreadable(): Promise<void> {
-    const [key] = this.#unreadable.keys();
-    if (key === undefined) return;
+    if (this.#unreadable.size === 0) return;
+    const key = [...this.#unreadable.keys()][this.#retries++ % this.#unreadable.size] ?? '';
     const { kvs } = await this.#pages.read({ key, rangeEnd: `${key}\0`, revision: 0 });
     for (const kv of kvs) CachedObject.decode(kv);
     if (this.#ready && this.#unreadable.has(key)) this.#refill(new Error(`${key} is readable again`));

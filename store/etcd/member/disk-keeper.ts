@@ -18,7 +18,7 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
 export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;
   /** the unused bytes that the last rewrite could not free */
-  let leftBytes: number | undefined;
+  let leftBytes = 0;
   let busy = false;
   const tidy = async (): Promise<void> => {
     busy = true;
@@ -31,15 +31,14 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     } finally {
       busy = false;
       lastMs = clock.monotonicMs();
-      leftBytes = undefined;
+      leftBytes = diskBytes() - machine.state.mvcc.sizeBytes;
     }
   };
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
     const unusedBytes = diskBytes() - sizeBytes;
-    leftBytes = Math.min(leftBytes ?? Infinity, unusedBytes);
-    const grown = lastMs === -Infinity || unusedBytes > leftBytes + spareBytes;
-    if (grown && isWasteful(diskBytes(), sizeBytes)) void tidy();
+    leftBytes = Math.min(leftBytes, unusedBytes);
+    if (unusedBytes > leftBytes + spareBytes && isWasteful(diskBytes(), sizeBytes)) void tidy();
   });
 }
