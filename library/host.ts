@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import pLimit from 'p-limit';
 import { makeFolderSync } from '../base/files/make-folder.ts';
 import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
@@ -43,6 +44,8 @@ import type { Manifest, ScaleOptions } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
+/** Each `apply` opens its own connection. Hundreds of TLS handshakes at once would time out on a busy machine. */
+const applying = pLimit(8);
 /** One `advanceClock` call may add at most 1000 years, because RFC 3339 years have only four digits. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
@@ -135,7 +138,8 @@ class HostedCluster implements HostCalls {
   }
 
   async apply(manifests: readonly Manifest[]): Promise<void> {
-    await applyObjects((onWarning) => this.#connect(onWarning), await readManifests(manifests, warn), warn);
+    const objects = await readManifests(manifests, warn);
+    await applying(() => applyObjects((onWarning) => this.#connect(onWarning), objects, warn));
   }
 
   objects(request: ObjectRequest): Promise<unknown> {
