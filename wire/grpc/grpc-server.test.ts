@@ -7,6 +7,7 @@ import { connect } from 'node:tls';
 import t from 'tap';
 import { namedLocalhost } from './grpc-js-client.ts';
 import { untilAborted } from '../../base/abort.ts';
+import { seededRandom } from '../../base/random.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcError, grpcCode } from './server.ts';
@@ -378,4 +379,21 @@ each('an oversized request ends its stream and aborts the signal of the handler'
   duplex.once('data', () => duplex.write('x'.repeat(11)));
   t.hasStrict(await outcome(duplex), { code: grpcCode.resourceExhausted });
   t.equal(signal?.aborted, true);
+});
+
+each('a client gets every message that the handler sent, and then its status', async (t, kind) => {
+  const random = seededRandom(1);
+  let planned = { sizes: [0], code: 0 };
+  const method = stream('/t.T/Planned', async (s) => {
+    for (const size of planned.sizes) s.send('x'.repeat(size));
+    if (planned.code !== grpcCode.ok) throw new GrpcError(grpcCode.unavailable, 'no leader');
+  });
+  const client = clientOf(t, await serve(t, kind, [method]));
+  for (let round = 0; round < 30; round++) {
+    // the larger messages exceed the client's flow-control window
+    const sizes = Array.from({ length: random.below(4) }, () => 1 + random.below(2 ** (10 + random.below(10))));
+    planned = { sizes, code: random.below(3) === 0 ? grpcCode.ok : grpcCode.unavailable };
+    const { messages, code } = await outcome(bidi(client, method.path));
+    t.strictSame({ sizes: messages.map(({ length }) => length), code }, planned);
+  }
 });

@@ -22,7 +22,15 @@ export class AnswerWriter extends MessageWriter<Call> {
   }
 
   protected override sentAll(call: Call): void {
-    if (call.trailers) this.#writeEnd(call);
+    if (call.status === undefined) return;
+    const { code, message } = call.status;
+    if (call.plain) this.frame(frameType.data, frameFlag.endStream, call.id, noBytes);
+    else if (code === grpcCode.ok) {
+      if (!call.headersSent) this.#writeHeaders(call);
+      this.head(call.id, this.#blocks.okTrailers(this.usesTable), frameFlag.endStream);
+    } else this.head(call.id, errorTrailers(code, message, !call.headersSent), frameFlag.endStream);
+    this.excuse(call);
+    this.#onDone(call);
   }
 
   send(call: Call, message: Uint8Array): void {
@@ -30,14 +38,10 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.message(call, message, 0);
   }
 
+  /** Ends the call now, or, if flow control still blocks some of its data, after that data is sent. */
   finish(call: Call, code: GrpcCode, message: string): void {
-    if (code !== grpcCode.ok) {
-      this.head(call.id, errorTrailers(code, message, !call.headersSent), frameFlag.endStream);
-      this.#release(call);
-      return;
-    }
-    if (!call.headersSent) this.#writeHeaders(call);
-    this.#endAfterAnswer(call);
+    call.status = { code, message };
+    if (call.outbound.length === 0) this.sentAll(call);
   }
 
   /** Sends an error for a request that was refused before a call was created. */
@@ -46,7 +50,7 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.excuse({ id: streamId, halfClosed });
   }
 
-  /** Begins a plain HTTP response. `sendPlain` sends its body, and `finishPlain` ends it. */
+  /** Begins a plain HTTP response. `sendPlain` sends its body, and `finish` ends it. */
   sendPlainHead(call: Call, { status, headers }: PlainHead): void {
     call.headersSent = true;
     this.head(call.id, answerBlock(status, Object.entries(headers)));
@@ -56,30 +60,8 @@ export class AnswerWriter extends MessageWriter<Call> {
     if (part.length > 0) this.windows.queue(call, part);
   }
 
-  finishPlain(call: Call): void {
-    this.#endAfterAnswer(call);
-  }
-
   #writeHeaders(call: Call): void {
     call.headersSent = true;
     this.head(call.id, this.#blocks.headers(this.usesTable));
-  }
-
-  /** Ends the call now, or, if flow control still blocks some of its data, after that data is sent. */
-  #endAfterAnswer(call: Call): void {
-    if (call.outbound.length > 0) call.trailers = true;
-    else this.#writeEnd(call);
-  }
-
-  #writeEnd(call: Call): void {
-    if (call.plain) this.frame(frameType.data, frameFlag.endStream, call.id, noBytes);
-    else this.head(call.id, this.#blocks.okTrailers(this.usesTable), frameFlag.endStream);
-    this.#release(call);
-  }
-
-  #release(call: Call): void {
-    this.excuse(call);
-    this.windows.forget(call);
-    this.#onDone(call);
   }
 }

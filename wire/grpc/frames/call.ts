@@ -52,8 +52,8 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   headersSent = false;
   /** true after the trailers or a reset, so that nothing more may be sent */
   closed = false;
-  /** true if the handler has finished, but the trailers must wait until the queued responses are sent */
-  trailers = false;
+  /** set when the call has finished. The trailers carry it, after all queued responses */
+  status: { readonly code: GrpcCode; readonly message: string } | undefined;
   /** the request of a unary call, until the handler runs */
   unaryRequest: Buffer | undefined;
   readonly #outlet: CallOutlet;
@@ -116,7 +116,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   }
 
   send(message: unknown): boolean {
-    if (this.closed || this.trailers) return true;
+    if (this.closed || this.status !== undefined) return true;
     this.#outlet.send(this, this.method.response.encode(message));
     return this.hasRoom;
   }

@@ -111,9 +111,8 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   }
 
   finish(call: Call, code: GrpcCode, message: string): void {
-    if (call.closed || call.trailers || this.#ended) return;
-    if (!call.plain) this.#writer.finish(call, code, message);
-    else if (code === grpcCode.ok) this.#writer.finishPlain(call);
+    if (call.closed || call.status !== undefined || this.#ended) return;
+    if (!call.plain || code === grpcCode.ok) this.#writer.finish(call, code, message);
     else {
       // plain HTTP has no trailers with a status, so a reset is the only way to report the error
       this.#writer.reset(call.id, errorCode.internalError);
@@ -174,7 +173,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   }
 
   #receiveData(call: Call, data: Buffer): void {
-    if (data.length === 0) return;
+    if (data.length === 0 || call.status !== undefined) return;
     const { assembler } = call;
     try {
       assembler.add(data, (message) => this.#onMessage(call, message));
