@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import type { WriteOp } from './backend.ts';
 import { MemoryBackend } from './memory-backend.ts';
 import { WriteBehind } from './write-behind.ts';
@@ -125,5 +127,25 @@ void t.test('if a key is staged repeatedly with stageLatest, a batch contains on
   void writer.commit(9);
   await writer.flush();
   t.equal(await backend.get(b('s')), undefined);
+  await writer.stop();
+});
+
+void t.test('small commits that arrive during a write share the next batch, a second later', async (t) => {
+  const clock = new TestClock();
+  const backend = new Gated();
+  let open = (): void => {};
+  backend.gate = new Promise((resolve) => (open = resolve));
+  const { writer } = make(backend, { clock });
+  const commit = async (index: number, thenMs: number): Promise<void> => {
+    writer.stage({ key: b(`k${index}`), value: b('1') });
+    void writer.commit(index);
+    clock.advance(thenMs);
+    await setImmediate();
+  };
+  await commit(5, 1000);
+  open();
+  await commit(6, 0);
+  await commit(7, 1000);
+  t.strictSame(backend.batches, ['k5 index', 'k6 k7 index']);
   await writer.stop();
 });

@@ -115,7 +115,7 @@ export class WriteBehind {
     if (last?.closed === false) {
       append(last, staged);
       staged.ops.length = 0;
-      staged.latest.clear();
+      if (staged.latest.size > 0) staged.latest.clear();
       staged.bytes = 0;
     } else {
       last = staged;
@@ -193,7 +193,9 @@ export class WriteBehind {
 
   async #write(): Promise<void> {
     await this.#gather();
-    while (this.#queue.length > 0 && this.#failed === undefined) {
+    // small commits that arrive during a write wait for the next batch
+    const until = this.#commits;
+    while ((this.#commitsWritten < until || this.#queuedBytes >= gatherBytes) && this.#failed === undefined) {
       const group = this.#queue.shift()!;
       if (!group.closed) this.#close(group);
       const startMs = this.#clock.monotonicMs();
