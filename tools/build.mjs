@@ -59,7 +59,7 @@ const sourceFolders = [
   'bench',
 ];
 // not bundled, because these modules load native code by a path relative to their own files
-const optional = ['msgpackr-extract', 'node-unix-socket'];
+const optional = ['node-unix-socket'];
 export const external = [...copiedModules, ...optional];
 
 function* sources(folder) {

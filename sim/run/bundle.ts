@@ -19,7 +19,7 @@ export async function bundleSim(output = simBundle): Promise<string> {
     target: 'node20',
     format: 'cjs',
     // do not bundle these modules, because they look for their native code in their own folder
-    external: ['classic-level', 'msgpackr-extract'],
+    external: ['classic-level'],
     sourcemap: 'inline',
     sourcesContent: false,
     logLevel: 'warning',
