@@ -17,7 +17,7 @@ void t.test('crc32c gives the checksums of RFC 3720', (t) => {
 });
 
 void t.test('crc32c gives the same checksum if the input is passed in two parts, split anywhere', (t) => {
-  const bytes = Uint8Array.from({ length: 40 }, (_, i) => i * 7);
+  const bytes = Uint8Array.from({ length: 120 }, (_, i) => i * 7);
   for (let at = 0; at <= bytes.length; at++) {
     t.equal(crc32c(bytes.subarray(at), crc32c(bytes.subarray(0, at))), crc32c(bytes), `split at ${at}`);
   }

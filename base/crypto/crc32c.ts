@@ -2,18 +2,20 @@
 
 const polynomial = 0x82f63b78;
 const lanes = 8;
+/** For fewer bytes, creating a DataView costs more than it saves. */
+const viewBytesMin = 64;
 
-function makeTables(): Uint32Array {
-  const tables = new Uint32Array(256 * lanes);
+function makeTables(): Int32Array {
+  const tables = new Int32Array(256 * lanes);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 1 ? (crc >>> 1) ^ polynomial : crc >>> 1;
-    tables[byte] = crc >>> 0;
+    tables[byte] = crc;
   }
   for (let byte = 0; byte < 256; byte++) {
     let crc = tables[byte]!;
     for (let lane = 1; lane < lanes; lane++) {
-      crc = (tables[crc & 0xff]! ^ (crc >>> 8)) >>> 0;
+      crc = tables[crc & 0xff]! ^ (crc >>> 8);
       tables[lane * 256 + byte] = crc;
     }
   }
@@ -29,17 +31,21 @@ const table = makeTables();
 export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   let crc = ~seed;
   let i = start;
-  for (const last = end - lanes; i <= last; i += lanes) {
-    crc ^= bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
-    crc =
-      table[1792 + (crc & 0xff)]! ^
-      table[1536 + ((crc >>> 8) & 0xff)]! ^
-      table[1280 + ((crc >>> 16) & 0xff)]! ^
-      table[1024 + (crc >>> 24)]! ^
-      table[768 + bytes[i + 4]!]! ^
-      table[512 + bytes[i + 5]!]! ^
-      table[256 + bytes[i + 6]!]! ^
-      table[bytes[i + 7]!]!;
+  if (end - start >= viewBytesMin) {
+    const words = new DataView(bytes.buffer, bytes.byteOffset, end);
+    for (const last = end - lanes; i <= last; i += lanes) {
+      const low = words.getInt32(i, true) ^ crc;
+      const high = words.getInt32(i + 4, true);
+      crc =
+        table[high >>> 24]! ^
+        table[256 + ((high >>> 16) & 0xff)]! ^
+        table[512 + ((high >>> 8) & 0xff)]! ^
+        table[768 + (high & 0xff)]! ^
+        table[1024 + (low >>> 24)]! ^
+        table[1280 + ((low >>> 16) & 0xff)]! ^
+        table[1536 + ((low >>> 8) & 0xff)]! ^
+        table[1792 + (low & 0xff)]!;
+    }
   }
   for (; i < end; i++) crc = table[(crc ^ bytes[i]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
@@ -54,8 +60,8 @@ export function flippedByte(length: number, difference: number): number {
   for (let at = length - 1; at >= 0; at--) {
     for (let bit = 0; bit < 8; bit++) {
       const change = changes[bit]!;
-      if (change === difference) return at;
-      changes[bit] = (table[change & 0xff]! ^ (change >>> 8)) >>> 0;
+      if (change >>> 0 === difference) return at;
+      changes[bit] = table[change & 0xff]! ^ (change >>> 8);
     }
   }
   return -1;

@@ -1,6 +1,6 @@
 import { decodeConfChange } from '../core/conf-change-codec.ts';
 import type { ConfState, Entry, LogIndex, RawNodeApi, SnapshotMeta } from '../core/types.ts';
-import type { AppliedEntry, StateMachine } from './types.ts';
+import type { StateMachine } from './types.ts';
 
 /** The maximum number of entries in one call of the state machine. */
 const batchEntriesMax = 1024;
@@ -132,8 +132,7 @@ export class Applier {
   }
 
   #applyBatch(entries: readonly Entry[]): void {
-    const batch: AppliedEntry[] = [];
-    for (const { index, term, data } of entries) if (data.length > 0) batch.push({ index, term, data });
+    const batch = entries.filter(({ data }) => data.length > 0);
     const last = entries.at(-1)!.index;
     const pressure = batch.length > 0 ? this.#host.machine.apply(batch) : undefined;
     this.#lastGiven = batch.at(-1)?.index ?? this.#lastGiven;

@@ -22,6 +22,7 @@ const groupBytesMax = 16 * 1024 * 1024;
  */
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
+const zeros = Buffer.alloc(spareBytesMax);
 
 /** The parts of Raft's Ready that must become durable. They are written in the order of these fields. */
 export interface WalWrite {
@@ -253,11 +254,11 @@ export class Wal {
     const end = start + length;
     const addsSpare = end > this.#spareTo && length <= smallWriteBytesMax;
     const spareBytes = addsSpare ? Math.max(0, Math.min(spareBytesMax, segmentBytes / 4, segmentBytes - end)) : 0;
-    const bytes = Buffer.concat(records, length + Math.floor(spareBytes));
+    if (spareBytes >= 1) records.push(zeros.subarray(0, spareBytes));
     try {
       for (let at = start; at < end;) {
         if (diskFault !== undefined) await diskFault('write', this.#currentFile);
-        const rest = [at === start ? bytes : bytes.subarray(at - start)];
+        const rest = at === start ? records : [Buffer.concat(records).subarray(at - start)];
         const { bytesWritten } = await (syncedWrite?.(rest, at) ?? this.#handle.writev(rest, at));
         at += bytesWritten;
         this.#spareTo = Math.max(this.#spareTo, at);

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { memoized } from '../../../base/memoized.ts';
 
 function firstEightBytes(...parts: (string | Buffer)[]): string {
   const hash = createHash('sha1');
@@ -31,4 +32,5 @@ export const idOfRestored = (clusterId: string, sha256: string, salt: string): s
   firstEightBytes(clusterId, 'restored', sha256, salt);
 
 export const idToBigint = (id: string): bigint => (id === '' ? 0n : BigInt(`0x${id}`));
-export const idToHex = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
+/** Cached, because a member converts the session id of each entry that it applies. */
+export const idToHex = memoized(64, (id: bigint) => BigInt.asUintN(64, id).toString(16).padStart(16, '0'));

@@ -32,7 +32,8 @@ export class Sessions {
     const session = this.#sessions.get(name) ?? { low: 0, above: new Set<number>(), last: index };
     if (sequence <= session.low || session.above.has(sequence)) return false;
     session.last = index;
-    session.above.add(sequence);
+    if (sequence === session.low + 1) session.low = sequence;
+    else session.above.add(sequence);
     const floor = sequence - sessionWindow;
     if (session.low < floor) {
       for (const old of session.above) if (old <= floor) session.above.delete(old);
