@@ -1,4 +1,5 @@
 import { serveGrpc } from '../../../wire/grpc/frames/grpc-server.ts';
+import type { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { GrpcServer, Method, ServerStream } from '../../../wire/grpc/server.ts';
 import { systemClock } from '../../../base/clock.ts';
@@ -202,7 +203,8 @@ export class Transport {
     const { own, events, dropMessage, isRemoved } = this.#options;
     const from = this.#callerOf(stream);
     stream.send(accepted);
-    for await (const bytes of stream.requests) {
+    // serveGrpc gives each handler its requests as a MessageQueue
+    await (stream.requests as MessageQueue<Uint8Array>).consume((bytes) => {
       if (this.#stopped) return;
       // the member was removed while it was connected
       if (isRemoved?.(from) === true) throw removedRefusal(from);
@@ -211,7 +213,7 @@ export class Transport {
       );
       this.traffic.get(from)?.received(bytes.length, messages);
       if (messages.length > 0) events.onMessages(messages);
-    }
+    });
   }
 
   /** Decodes messages. Malformed input ends the stream, is logged on both sides, and never reaches the Raft core. */

@@ -1,4 +1,5 @@
 import { systemClock } from '../../../base/clock.ts';
+import { inMicrotask } from '../../../base/time/microtask.ts';
 import { grpcCode } from '../server.ts';
 import type { GrpcCode, GrpcError } from '../server.ts';
 import { clientTls } from '../tls.ts';
@@ -43,7 +44,7 @@ export class GrpcStream {
     this.#events = events;
     this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
       messageBytesMax: maxMessageBytes,
-      soon: (write) => process.nextTick(write), // batches the messages that are sent in the same tick
+      soon: inMicrotask, // the messages of one callback share a write
     });
     const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
     const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };

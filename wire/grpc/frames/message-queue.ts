@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import { WaitingWriters } from '../../http2/waiting-writers.ts';
 
 /** the high-water mark: writers should wait while at least this many bytes are unread */
@@ -13,6 +14,7 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
   #items: { readonly message: T; readonly bytes: number }[] = [];
   #bytes = 0;
   #waiting: ((result: IteratorResult<T, undefined>) => void) | undefined;
+  #take: ((message: T) => void) | undefined;
   #ended = false;
   readonly #writers = new WaitingWriters();
 
@@ -42,6 +44,7 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
 
   push(message: T, bytes: number): void {
     if (this.#ended) return;
+    if (this.#take !== undefined) return this.#take(message);
     const waiting = this.#waiting;
     if (waiting === undefined) {
       this.#items.push({ message, bytes });
@@ -58,6 +61,13 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
     this.#waiting?.({ done: true, value: undefined });
     this.#waiting = undefined;
     this.#writers.release();
+  }
+
+  /** Reads all messages without a promise for each: from now on, `push` calls `take`, and throws if `take` throws. */
+  async consume(take: (message: T) => void): Promise<void> {
+    assert(this.#items.length === 0, 'the reader starts before the first message');
+    this.#take = take;
+    await this.next();
   }
 
   [Symbol.asyncIterator](): this {
