@@ -198,6 +198,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
   await step('after quorum loss, one machine recovers the cluster, and keeps its workers', async (t) => {
     await c.powerCut();
     t.match(await b.ok('kuorum down && kuorum recover --yes && kuorum up --detach'), /This removes the machines c/);
+    await d.until('kuorum logs link', /restarting node-\S+ because its caches are older than the recovery/);
     await write(d);
     t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
     await c.boot();
