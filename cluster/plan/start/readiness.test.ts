@@ -3,21 +3,24 @@ import { ApiError, type KubeClient } from '../../../client/types.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { StartOutcome } from '../start-outcome.ts';
-import { readinessChecks } from './readiness.ts';
+import { nodeCheck } from './readiness.ts';
 
-/** Returns the fault of a node that is not ready in `rounds` checks, while every write fails with `refusal`. */
-async function faultWith(refusal: string, code = 500, rounds = 100): Promise<string | undefined> {
-  const write = () => Promise.reject(new ApiError(code, '', refusal));
+/** Returns the fault of a node that stays unready for `waitMs`, while every write takes `writeMs` to fail. */
+async function faultWith(refusal: string, code = 500, waitMs = 10_000, writeMs = 0): Promise<string | undefined> {
+  let nowMs = 0;
+  const write = () => {
+    nowMs += writeMs;
+    return Promise.reject(new ApiError(code, '', refusal));
+  };
   const client = {
     resource: () => ({ get: async () => ({}), create: write }),
     request: write,
   } as unknown as KubeClient;
   const layout = layoutOf(parseClusterConfig('', 'c'));
-  // with several machines, the check does not wait for an API server of this machine
-  const check = readinessChecks({ ...layout, config: { ...layout.config, machines: {} as never } }, client);
+  const check = nodeCheck(layout, client, 'node-1', { monotonicMs: () => nowMs });
   const outcome = new StartOutcome({ members: [], quorum: 0, isNew: false, progress: () => {} });
   const poll = async (): Promise<number> => {
-    for (let round = 0; round < rounds; round++) await check('node-1');
+    for (; nowMs <= waitMs; nowMs += 100) await check();
     return 0;
   };
   await outcome.add('node-1', 'ready', poll());
@@ -36,6 +39,7 @@ void t.test('a start stops waiting for a node whose writes are refused, but lets
   t.match(await faultWith("ValidatingAdmissionPolicy 'gate' denied request", 422), refused);
   t.match(await faultWith('admission webhook "gate" denied the request', 500), refused);
   t.equal(await faultWith('failed calling webhook "gate"'), undefined);
-  t.match(await faultWith('failed calling webhook "gate"', 500, 300), refused);
-  t.equal(await faultWith('etcdserver: request timed out', 500, 300), undefined);
+  for (const writeMs of [0, 1000, 10_000, 30_000])
+    t.match(await faultWith('failed calling webhook "gate"', 500, 35_000, writeMs), refused, `${writeMs} ms a call`);
+  t.equal(await faultWith('etcdserver: request timed out', 500, 35_000), undefined);
 });

@@ -1,6 +1,7 @@
 import { alarmBehind } from '../../../client/store-alarms.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
+import { type Clock, systemClock } from '../../../base/clock.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { ifFound, isRefusedWrite, isWebhookDown, messageOf } from '../../../client/api-errors.ts';
 import { namespaces, nodes } from '../../../client/resources.ts';
@@ -13,11 +14,11 @@ import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
 
-/** A node that stays unready makes us try a write after this many checks, which take about 5 s. */
-const checksPerWrite = 50;
+/** While a node stays unready, we try a write this often. */
+const writePauseMs = 5000;
 
-/** A webhook may run in a pod that is still starting, so it may be down for about 30 s. */
-const checksForWebhook = 300;
+/** A webhook may run in a pod that is still starting, so it may be down for this long. */
+const webhookStartMs = 30_000;
 
 /** The store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
 export class BlockedNodeError extends UserError {}
@@ -30,7 +31,7 @@ async function tryNodeWrite(client: KubeClient, name: string): Promise<void> {
 }
 
 /** Throws if waiting cannot make the node ready. */
-async function refuseBlocked(client: KubeClient, node: string, checks: number): Promise<void> {
+async function refuseBlocked(client: KubeClient, node: string, waitedMs: () => number): Promise<void> {
   // the namespace exists, but a store with an alarm refuses the write before it notices that
   const answer = await client
     .resource(namespaces)
@@ -40,7 +41,7 @@ async function refuseBlocked(client: KubeClient, node: string, checks: number): 
   if (alarm !== undefined)
     throw new BlockedNodeError(`${node} cannot start, because ${alarm.text}\n    ${alarm.advice}`);
   await tryNodeWrite(client, node).catch((error: unknown) => {
-    if (!isRefusedWrite(error) || (isWebhookDown(error) && checks < checksForWebhook)) return;
+    if (!isRefusedWrite(error) || (isWebhookDown(error) && waitedMs() < webhookStartMs)) return;
     throw new BlockedNodeError(
       `${node} cannot start, because writes of its Node are refused: ${error.message}\n` +
         '    Change or delete that webhook or policy with kubectl. The node then starts by itself',
@@ -52,7 +53,7 @@ async function refuseBlocked(client: KubeClient, node: string, checks: number): 
  * Returns why the node is not ready, or undefined.
  * The Ready condition may be left over from an earlier kubelet process, so this also checks that the kubelet answers.
  */
-export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
+async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
     const { status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
@@ -80,13 +81,36 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
 }
 
 /**
+ * Returns a readiness check for a node or the fleet, which throws if waiting cannot help. It measures time instead of
+ * counting checks, because a webhook that does not answer makes each check take seconds.
+ */
+export function nodeCheck(
+  layout: Layout,
+  client: KubeClient,
+  name: string,
+  clock: Pick<Clock, 'monotonicMs'> = systemClock,
+): () => Promise<string | undefined> {
+  const startMs = clock.monotonicMs();
+  const waitedMs = (): number => clock.monotonicMs() - startMs;
+  let writeDueMs = writePauseMs;
+  return async () => {
+    const problem = name === fleetName ? await fleetReadiness(layout, client) : await nodeReadiness(client, name);
+    if (problem !== undefined && waitedMs() >= writeDueMs) {
+      await refuseBlocked(client, name === fleetName ? layout.fleet.at(-1)!.name : name, waitedMs);
+      writeDueMs = waitedMs() + writePauseMs;
+    }
+    return problem;
+  };
+}
+
+/**
  * Returns a readiness check for components that start together. The check resolves with the reason why a component is
  * not ready, or with undefined.
  */
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
   let isServed = layout.config.machines !== undefined; // with several machines, another one may serve the API
   const noted = new Set<string>();
-  const checks = new Map<string, number>();
+  const checks = new Map<string, ReturnType<typeof nodeCheck>>();
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
     if (replica !== undefined) {
@@ -104,11 +128,8 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     // do not check the balancer and the nodes before an API server is ready, because that slows the server's start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
-    const problem = name === fleetName ? await fleetReadiness(layout, client) : await nodeReadiness(client, name);
-    const count = (checks.get(name) ?? 0) + 1;
-    checks.set(name, count);
-    if (problem !== undefined && count % checksPerWrite === 0)
-      await refuseBlocked(client, name === fleetName ? layout.fleet.at(-1)!.name : name, count);
-    return problem;
+    const check = checks.get(name) ?? nodeCheck(layout, client, name);
+    checks.set(name, check);
+    return check();
   };
 }
