@@ -16,6 +16,8 @@ const electionsMax = 20;
 
 function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): ReplicaView {
   const { name, health, role, term, revision, stopReason, problems, damage, residentBytes, dbSizeBytes } = replica;
+  // `kuorum start` does not finish a membership change
+  const repair = damage?.repair ?? (replica.change && 'kuorum up');
   return {
     name,
     health,
@@ -27,7 +29,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
     storeBytes: dbSizeBytes,
     isCutOff,
     notes: stopReason === null ? (damage ? [capitalized(damage.cause)] : problems) : [stopReason],
-    ...(damage?.repair && { repair: damage.repair }),
+    ...(repair && { repair }),
   };
 }
 

@@ -17,7 +17,7 @@ export interface ReplicaView {
   readonly machine?: string | undefined;
   /** why the replica is not running, or the problems that it reports */
   readonly notes: readonly string[];
-  /** the command that repairs its data, if a restart would not help */
+  /** the command that repairs its data or membership, if a restart would not help */
   readonly repair?: string;
 }
 

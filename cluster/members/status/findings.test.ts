@@ -7,6 +7,7 @@ import { parseClusterConfig } from '../../files.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { saveState } from '../../state/layout/state.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
+import { setReplicaRole } from '../replica-roles.ts';
 import { checkData, checkProcesses, checkRunningNodes } from './findings.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has a router';
@@ -36,6 +37,22 @@ void t.test(
     t.match(findings, /"fault","text":"only 0 of 1 replicas are running[^"]*","mend":"Start replica-1"/);
   },
 );
+
+void t.test('checkProcesses advises `kuorum up` for a replica that crashed during a membership change', async (t) => {
+  const config = parseClusterConfig('{replicas: 3, nodes: {count: 0}}', 'c.yaml');
+  const layout = layoutOf({ ...config, dataDir: t.testdir(), port: await freePortBlock(3) });
+  mkdirSync(layout.runDir);
+  await ensurePki(layout, true);
+  for (const { name } of layout.replicas) {
+    const started = name === 'replica-3' ? 'earlier' : processStartOf(process.pid);
+    writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify({ pid: process.pid, started }));
+  }
+  for (const role of [undefined, 'joins', 'leaves'] as const) {
+    setReplicaRole(layout, 'replica-3', role);
+    const finding = (await checkProcesses(layout)).find(({ text }) => text.startsWith('replica-3 ended'));
+    t.hasStrict(finding, { mend: role ? 'kuorum up' : 'kuorum start replica-3' });
+  }
+});
 
 void t.test('checkData suggests the command that repairs a lost replica', (t) => {
   const top = t.testdir({ true: {}, false: {} });
