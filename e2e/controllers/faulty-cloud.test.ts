@@ -16,7 +16,8 @@ function providerFile(name: string, inEnsure: string, inFactory = ''): string {
   const file = join(folder, `${name}.mjs`);
   writeFileSync(
     file,
-    `export default () => {
+    `import { readFileSync } from 'node:fs';
+    export default () => {
       ${inFactory};
       let status;
       const ensure = async () => { ${inEnsure}; return (status = { ingress: [{ ip: '192.0.2.1' }] }); };
@@ -55,14 +56,18 @@ void t.test('a command fails if its event loop runs empty before it has finished
 });
 
 void t.test(
-  "a provider's unhandled errors are logged, and the controllers keep running",
+  "a provider's failed start is retried, its unhandled errors are logged, and the controllers keep running",
   { skip: skipUnlessInstalled('kubectl'), timeout: 600_000 },
   async (t) => {
-    const cloud = providerFile('cluster', `${stray}; setTimeout(() => { throw new Error('in a timer'); })`);
+    const token = join(folder, 'token');
+    const inEnsure = `${stray}; setTimeout(() => { throw new Error('in a timer'); })`;
+    const cloud = providerFile('cluster', inEnsure, `readFileSync(${JSON.stringify(token)})`);
     const cluster = await startCluster({ replicas: 1, nodes: 0, settings: { cloud } });
     t.teardown(() => cluster.destroy());
     const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
     await kubectl('create service loadbalancer web --tcp=80');
+    await eventually('the other controllers run', async () => (await kubectl('get endpointslices')).includes('web'));
+    writeFileSync(token, '');
     await eventually('the Service has an address', async () =>
       (await kubectl('get service web')).includes('192.0.2.1'),
     );

@@ -4,11 +4,6 @@ import { advanceWallClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/log.ts';
 import { ClientMetrics } from '../../../client/client-metrics.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import type { Log } from '../../../base/log.ts';
-import { messageOf } from '../../../base/message-of.ts';
-import type { KubeClient } from '../../../client/types.ts';
-import type { Cloud } from '../../../controllers/cloud/cloud-controllers.ts';
-import { controllerFactories, runControllers } from '../../../controllers/manager/controller-manager.ts';
 import { QueueMetrics } from '../../../controllers/metrics/queue-metrics.ts';
 import { SchedulerMetrics } from '../../../controllers/metrics/scheduler-metrics.ts';
 import { readSchedulerConfiguration } from '../../../controllers/scheduler/configuration/scheduler-configuration.ts';
@@ -16,38 +11,12 @@ import { runScheduler } from '../../../controllers/scheduler/scheduler.ts';
 import type { SchedulingOptions } from '../../../controllers/scheduler/scheduler.ts';
 import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
 import { installClockFault, applyClockShift } from '../../processes/faults/clock-fault.ts';
-import { startTaskCloud } from './task-cloud.ts';
+import { runWithCloud } from './task-cloud.ts';
 import type { ControlLoopTask, ThreadMessage, ThreadMetrics } from './task.ts';
-
-/** Starts the cloud provider. A failure is only logged, so that the other controllers still run. */
-async function cloudOf(task: ControlLoopTask, client: KubeClient, log: Log): Promise<Cloud | undefined> {
-  if (task.cloud === undefined) return undefined;
-  try {
-    return await startTaskCloud(task.cloud, client, log);
-  } catch (error) {
-    log.error(
-      { error: messageOf(error) },
-      'the cloud provider failed to start, so load balancers and cloud nodes stay pending',
-    );
-    return undefined;
-  }
-}
 
 const requests = new ClientMetrics();
 const queues = new QueueMetrics();
 const decisions = new SchedulerMetrics();
-
-async function runWithCloud(task: ControlLoopTask, client: KubeClient, log: Log, signal: AbortSignal): Promise<void> {
-  const { settings, controllers } = task;
-  const cloud = await cloudOf(task, client, log);
-  const factories = { ...controllerFactories, ...cloud?.factories };
-  try {
-    const chosen = { ...(settings && { settings }), ...(controllers && { controllers }) };
-    await runControllers({ client, log, factories, queueMetrics: queues, ...chosen }, signal);
-  } finally {
-    await cloud?.stop();
-  }
-}
 
 function schedulingOf({ schedulerName, schedulerFile }: ControlLoopTask): Partial<SchedulingOptions> {
   if (schedulerFile) return readSchedulerConfiguration(schedulerFile.text, schedulerFile.folder).scheduling;
@@ -55,13 +24,16 @@ function schedulingOf({ schedulerName, schedulerFile }: ControlLoopTask): Partia
 }
 
 async function run(task: ControlLoopTask, signal: AbortSignal): Promise<void> {
-  const { loop, component, servers, certificate, userAgent } = task;
+  const { loop, component, servers, certificate, userAgent, settings, controllers } = task;
   const log = createLog(component).child({ part: loop });
   const client = createKubeClient({ servers, ...(await tlsFromFiles(certificate, log)), userAgent, metrics: requests });
   try {
     if (loop === 'scheduler') {
       await runScheduler({ client, log, metrics: decisions, ...schedulingOf(task) }, signal);
-    } else await runWithCloud(task, client, log, signal);
+    } else {
+      const chosen = { ...(settings && { settings }), ...(controllers && { controllers }) };
+      await runWithCloud(task.cloud, { client, log, queueMetrics: queues, ...chosen }, signal);
+    }
   } finally {
     await client.close();
   }
