@@ -84,9 +84,12 @@ export class Search {
   readonly #slow = new Set<string>();
   /** symptoms that also appeared in a later run without faults, and so are not caused by a fault */
   readonly #byChance = new Set<string>();
+  /** the search that this one replaces after a LateChange */
+  readonly #earlier: Search | undefined;
   #isOver = false;
 
-  constructor(settings: SearchSettings, runExperiment: RunExperiment, clean: Run[]) {
+  constructor(settings: SearchSettings, runExperiment: RunExperiment, clean: Run[], earlier?: Search) {
+    this.#earlier = earlier;
     this.#settings = settings;
     this.#runExperiment = runExperiment;
     this.#clean = clean;
@@ -100,12 +103,27 @@ export class Search {
   /** Ends the search, and returns its results. The plans are in the order in which they began. */
   end(): { findings: ShakeFinding[]; plans: ShakePlan[] } {
     this.#isOver = true;
+    this.#keepEarlierFindings();
     const ordered = new Set([...this.#turns.flatMap(({ plans }) => plans), ...this.#plans]);
     const plans = [...ordered].map((plan): ShakePlan => {
       const outcome = this.#outcomes.get(plan) ?? { outcome: 'not run', durationMs: 0 };
       return { id: plan.id, text: plan.text, ...outcome };
     });
     return { findings: structuredClone([...this.#findings.values()]), plans };
+  }
+
+  /** A finding from before a restart stands, unless this search has judged its plan or found its symptom again. */
+  #keepEarlierFindings(): void {
+    if (this.#earlier === undefined) return;
+    this.#earlier.#keepEarlierFindings();
+    for (const [symptom, finding] of this.#earlier.#findings) {
+      const plan = this.#plans.find(({ id }) => id === finding.plans[0]);
+      if (plan === undefined || this.#findings.has(symptom)) continue;
+      const { outcome = 'not run', durationMs = 0 } = this.#outcomes.get(plan) ?? {};
+      if (outcome !== 'not run') continue;
+      this.#findings.set(symptom, { ...finding, plans: [plan.id] });
+      this.#outcomes.set(plan, { outcome: 'failed', durationMs });
+    }
   }
 
   /** Runs the plans, `jobs` at a time. `untilMs` does not stop them; it only caps the estimate of the time left. */

@@ -83,7 +83,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
     }
     const runs = await Promise.all(running);
     if (isOver) return;
-    search = new Search({ ...settings, timing }, run, runs);
+    search = new Search({ ...settings, timing }, run, runs, search);
     await search.run(others.length + 1, untilMs);
   };
   const searchAll = async (): Promise<void> => {
