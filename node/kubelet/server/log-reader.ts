@@ -69,10 +69,11 @@ async function* olderLines(
   { tailLines, sinceMs }: LogOptions,
   linesInNewest: number,
 ): AsyncGenerator<Buffer[], void, void> {
-  const tail = tailLines === undefined ? undefined : await partsOfTail(older, tailLines - linesInNewest);
-  const parts = tail?.parts ?? older;
+  const recent = sinceMs === undefined ? older : partsSince(older, sinceMs);
+  const tail = tailLines === undefined ? undefined : await partsOfTail(recent, tailLines - linesInNewest);
+  const parts = tail?.parts ?? recent;
   let skip = tail?.skip ?? 0;
-  for (const part of sinceMs === undefined ? parts : partsSince(parts, sinceMs)) {
+  for (const part of parts) {
     for await (const lines of linesOfPart(part)) {
       if (part === parts[0] && skip > 0) {
         yield lines.slice(skip);

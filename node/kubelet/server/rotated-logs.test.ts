@@ -49,6 +49,12 @@ void t.test('readLog also reads rotated files', async (t) => {
   for (const [name, options, out] of cases) t.equal(await read(path, options), out, name);
 });
 
+void t.test('readLog does not open files from before sinceMs to count the lines of a tail', async (t) => {
+  const path = await rotatedLog(t);
+  await writeFile(`${path}.20260102-030402.gz`, 'reading this fails');
+  t.equal(await read(path, { tailLines: 99, sinceMs: Date.parse('2026-01-02T03:04:04Z') }), '4 5');
+});
+
 void t.test('readLog follows a log across rotations, even if it rotates twice between reads', async (t) => {
   const path = await rotatedLog(t);
   let checks = 0;
