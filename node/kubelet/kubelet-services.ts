@@ -43,10 +43,10 @@ export interface KubeletServices {
 
 /** Throws a ConfigurationError for invalid settings. */
 export function makeServices(parts: ServiceParts): KubeletServices {
-  const { options, surroundings, files, workers, pods } = parts;
+  const { options, surroundings, files, pods } = parts;
   const { clock, runtime, dataDir, isSimulated } = surroundings;
   const { nodeName } = options;
-  const disks = new DiskStats({ files, clock, volumesOf: (uid) => workers.volumesOf(uid) });
+  const disks = new DiskStats({ files, clock });
   const usage = new UsageReader({ cri: runtime.cri, clock, nodeName, dataDir, pods, disks });
   const path = join(dataDir, 'usage-history');
   const history = isSimulated

@@ -11,6 +11,7 @@ import { LogLinks } from './containers/log-links.ts';
 import { releaseDevices } from './volumes/loop-device.ts';
 import { unmountBelow } from './volumes/memory-volume.ts';
 import { readLog } from './server/log-reader.ts';
+import { volumeFolderOf } from './volume-paths.ts';
 
 const terminationMessageBytesMax = 4096;
 const podMessageBytesMax = 12 * 1024;
@@ -146,7 +147,7 @@ export class PodFiles {
   async removeEmptyDirs(uid: string, pod: Pod | undefined): Promise<void> {
     for (const { name, emptyDir } of pod?.spec?.volumes ?? []) {
       if (emptyDir === undefined) continue;
-      const folder = join(this.podDir(uid), 'volumes', name);
+      const folder = volumeFolderOf(this.podDir(uid), name);
       await unmountBelow(folder);
       await rm(folder, { recursive: true, force: true });
     }

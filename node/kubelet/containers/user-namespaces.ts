@@ -8,6 +8,7 @@ import { shiftOwners } from '../../runtime/oci/shift-owners.ts';
 import { ownIds } from '../../runtime/id-ranges.ts';
 import { howToGetIds, idsPerPod, podRanges } from '../../runtime/pod/pod-users.ts';
 import type { ExistingIds } from '../../runtime/pod/pod-users.ts';
+import { volumeFolderOf } from '../volume-paths.ts';
 
 /** The file in a pod's folder that records its id range. Kubernetes' kubelet uses the same name. */
 const fileName = 'userns';
@@ -62,7 +63,7 @@ export class UserNamespaces {
     if (hostId === undefined) return;
     for (const { name, configMap, secret, downwardAPI, projected } of spec?.volumes ?? []) {
       if (!(configMap ?? secret ?? downwardAPI ?? projected)) continue;
-      await shiftOwners(join(this.#podsDir, uid, 'volumes', name), { first: hostId, count: idsPerPod });
+      await shiftOwners(volumeFolderOf(join(this.#podsDir, uid), name), { first: hostId, count: idsPerPod });
     }
   }
 

@@ -96,11 +96,6 @@ export class PodWorkers {
     return this.#records.get(uid)?.finished ?? true;
   }
 
-  /** Returns the paths on the host of a pod's volumes, by name. */
-  volumesOf(uid: string): ReadonlyMap<string, string> {
-    return this.#records.get(uid)?.volumes ?? new Map();
-  }
-
   /** Returns the pod with its latest status. A client may see that status before the kubelet's own watch does. */
   withLatestStatus(pod: Pod): Pod {
     return { ...pod, status: this.#records.get(pod.metadata?.uid ?? '')?.status ?? pod.status };

@@ -11,7 +11,7 @@ void t.test('cached sizes are dropped after a minute, even if their pod is never
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs };
   const files = { logDir: () => folder } as unknown as PodFiles;
-  const disks = new DiskStats({ files, clock, volumesOf: () => new Map() });
+  const disks = new DiskStats({ files, clock });
   const bytesOf = async (uid: string, maxAgeMs?: number): Promise<number> => {
     const pod = { metadata: { uid }, spec: { containers: [{ name: 'app' }] } };
     const stats = await disks.complete(

@@ -6,12 +6,12 @@ import type { PodFiles } from '../pod-files.ts';
 import { fileSystemOf, folderUsage } from './folder-usage.ts';
 import type { FolderUsage } from './folder-usage.ts';
 import type { ContainerStats, FsStats, PodStats, VolumeStats } from './summary-types.ts';
+import { isExternal, volumePathOf } from '../volume-paths.ts';
+import { claimNameOf } from '../../../api/pods/pod-references.ts';
 
 export interface DiskStatsOptions {
   readonly files: PodFiles;
   readonly clock: Clock;
-  /** returns the host path of each of the pod's volumes, by volume name */
-  readonly volumesOf: (uid: string) => ReadonlyMap<string, string>;
 }
 
 interface PodDisk {
@@ -25,14 +25,10 @@ const keptMs = 60_000;
 
 const isCounted = ({ emptyDir, configMap, secret, downwardAPI, projected }: Volume): boolean =>
   (emptyDir ?? configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
-const isOwnFileSystem = ({ emptyDir, csi, persistentVolumeClaim, ephemeral }: Volume): boolean =>
-  emptyDir?.medium === 'Memory' || (csi ?? persistentVolumeClaim ?? ephemeral) !== undefined;
+const isOwnFileSystem = (volume: Volume): boolean => volume.emptyDir?.medium === 'Memory' || isExternal(volume);
 
 /** True for volumes on the node's disk that are deleted with the pod, and so count toward its disk usage. */
 export const isLocalStorage = ({ emptyDir }: Volume): boolean => emptyDir !== undefined && emptyDir.medium !== 'Memory';
-
-const claimOf = ({ name, persistentVolumeClaim, ephemeral }: Volume, { metadata }: Pod): string | undefined =>
-  persistentVolumeClaim?.claimName ?? (ephemeral && `${metadata?.name}-${name}`);
 
 /** The disk usage of pods: logs and volumes. */
 export class DiskStats {
@@ -44,7 +40,7 @@ export class DiskStats {
   }
 
   async #volume(pod: Pod, volume: Volume, path: string, time: string): Promise<VolumeStats | undefined> {
-    const claim = claimOf(volume, pod);
+    const claim = claimNameOf(pod, volume);
     const fileSystem = await fileSystemOf(path, time);
     if (fileSystem === undefined) return undefined;
     const named = {
@@ -57,19 +53,16 @@ export class DiskStats {
   }
 
   async #read(pod: Pod): Promise<PodDisk> {
-    const { files, clock, volumesOf } = this.#options;
+    const { files, clock } = this.#options;
     const { metadata, spec } = pod;
     const time = rfc3339(clock.nowMs());
     const logs = new Map<string, FolderUsage>();
     for (const { name } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
       logs.set(name, await folderUsage(join(files.logDir(pod), name)));
     }
-    const uid = metadata?.uid ?? '';
-    const paths = volumesOf(uid);
     const volumes: VolumeStats[] = [];
     for (const volume of spec?.volumes ?? []) {
-      // `paths` is empty for a pod that an earlier kubelet has started, but an emptyDir's size limit must still apply
-      const path = paths.get(volume.name) ?? (volume.emptyDir && join(files.podDir(uid), 'volumes', volume.name));
+      const path = volumePathOf(files.podDir(metadata?.uid ?? ''), volume);
       if (path === undefined || !(isCounted(volume) || isOwnFileSystem(volume))) continue;
       const found = await this.#volume(pod, volume, path, time);
       if (found) volumes.push(found);

@@ -1,5 +1,4 @@
 import { chmod, mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type {
   EmptyDirVolumeSource,
   KeyToPath,
@@ -27,6 +26,7 @@ import { MissingSourceError } from '../sources/missing-source.ts';
 import { configMapData, secretData } from '../sources/pod-sources.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
+import { isExternal, saveVolumePaths, volumeFolderOf } from '../volume-paths.ts';
 
 export interface VolumeContext {
   readonly pod: Pod;
@@ -192,11 +192,9 @@ function unsupported(volume: Volume): string {
   return `volumes of type ${kind} are not supported by this kubelet`;
 }
 
-const folderOf = ({ podDir }: VolumeContext, { name }: Volume): string => join(podDir, 'volumes', name);
-
 /** Prepares one volume, and resolves with its path on the host. */
 export async function prepareVolume(context: VolumeContext, volume: Volume): Promise<string> {
-  const folder = folderOf(context, volume);
+  const folder = volumeFolderOf(context.podDir, volume.name);
   const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated } = context;
   const claimName = claimNameOf(pod, volume);
   const readonly = volume.persistentVolumeClaim?.readOnly === true;
@@ -242,10 +240,12 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
       paths.set(volume.name, await prepareVolume(context, volume));
     } catch (error) {
       context.warn(failureText(volume, error));
-      const folder = folderOf(context, volume);
+      const folder = volumeFolderOf(context.podDir, volume.name);
       if (await hasFiles(folder)) paths.set(volume.name, folder);
     }
   }
+  // only metrics need the saved paths, so a failed write must not keep the pod from starting
+  if (context.pod.spec?.volumes?.some(isExternal)) await saveVolumePaths(context.podDir, paths).catch(() => {});
   return paths;
 }
 
@@ -255,7 +255,7 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
  */
 export async function refreshVolumes(context: VolumeContext): Promise<void> {
   for (const volume of context.pod.spec?.volumes ?? []) {
-    if (!isMadeOfObjects(volume) || !(await hasFiles(folderOf(context, volume)))) continue;
+    if (!isMadeOfObjects(volume) || !(await hasFiles(volumeFolderOf(context.podDir, volume.name)))) continue;
     try {
       await prepareVolume(context, volume);
     } catch (error) {
