@@ -22,20 +22,20 @@ export class NoEndpoint extends Error {
 const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /**
- * Returns `host:port` of the ready endpoint number `index`, or of a random one. Throws NoEndpoint, or DialRefused if
- * `egress` forbids all ready endpoints.
+ * Returns `host:port` of a random ready endpoint, or of up to `countMax` of the first ones. Throws NoEndpoint, or
+ * DialRefused if `egress` forbids all ready endpoints.
  */
-export async function endpointOf(
+export async function endpointsOf(
   store: ObjectStore,
   egress: Egress,
   { namespace, service: name, port }: Pick<RemoteService, 'namespace' | 'service' | 'port'>,
-  index?: number,
-): Promise<string> {
+  countMax?: number,
+): Promise<string[]> {
   const service = (await store.get('', 'services', namespace, name)) as unknown as Service | undefined;
   if (service === undefined) {
     throw new NoEndpoint('ServiceNotFound', `service/${name} in "${namespace}" is not present`);
   }
-  if (service.spec?.type === 'ExternalName') return hostPort(service.spec.externalName ?? '', port);
+  if (service.spec?.type === 'ExternalName') return [hostPort(service.spec.externalName ?? '', port)];
   const known = service.spec?.ports?.find((each) => each.port === port);
   if (known === undefined) {
     throw new NoEndpoint('ServicePortError', `service/${name} in "${namespace}" is not listening on port ${port}`);
@@ -47,12 +47,12 @@ export async function endpointOf(
   }
   const portName = known.name ?? '';
   const ready = readyEndpoints(slices, portName);
-  const count = Math.max(1, ready.length);
-  const start = (index ?? systemRandom.below(count)) % count;
-  const chosen = await callableEndpoint(ready, namespace, egress, start);
-  if (chosen === undefined) {
+  const starts = countMax ? [...ready.keys()].slice(0, countMax) : [systemRandom.below(Math.max(1, ready.length))];
+  const chosen = await Promise.all(starts.map((start) => callableEndpoint(ready, namespace, egress, start)));
+  const hosts = chosen.flatMap((one) => (one ? hostPort(one.host, one.port) : []));
+  if (hosts.length === 0) {
     const message = `endpointslices for service/${name} in "${namespace}" have no addresses with port name "${portName}"`;
     throw new NoEndpoint('MissingEndpoints', message);
   }
-  return hostPort(chosen.host, chosen.port);
+  return [...new Set(hosts)];
 }
