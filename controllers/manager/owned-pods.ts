@@ -121,7 +121,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
    * False while the cache does not show our last creations and deletions. A sync now would repeat them.
    * Also false shortly after a node has refused a pod. In both cases the owner is enqueued again.
    */
-  isCurrent(key: string): boolean {
+  mayManage(key: string): boolean {
     const pauseMs = (this.#pausedUntilMs.get(key) ?? 0) - this.#context.clock.monotonicMs();
     if (pauseMs > 0) this.#enqueue(key, pauseMs);
     return pauseMs <= 0 && this.#expectations.satisfied(key);

@@ -83,7 +83,7 @@ class Daemons {
 
   async sync(set: DaemonSet, key: string, correct: CorrectTime): Promise<Requeue> {
     if (this.#written.isStale(set)) return undefined;
-    const isCurrent = this.owned.isCurrent(key);
+    const mayManage = this.owned.mayManage(key);
     const pods = await this.owned.claim(set);
     const revisions = await this.#history.list(set, matcherOf(set));
     const { revision, collisionCount } = await this.#history.ofTemplate(set, revisions);
@@ -91,7 +91,7 @@ class Daemons {
     const nowMs = this.#clock.nowMs();
     const view: DaemonView = { set, pods, nodes: this.#nodes.list(), hash: hashOf(revision), nowMs, correct };
     await this.#writeStatus(set, daemonSetStatus(view, collisionCount));
-    const waitMs = isCurrent ? await this.#carryOut(view, planDaemons(view)) : undefined;
+    const waitMs = mayManage ? await this.#carryOut(view, planDaemons(view)) : undefined;
     const live = new Set([hashOf(revision), ...pods.map(hashOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(hashOf(other)));
     const waits = [waitMs, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct)].filter(

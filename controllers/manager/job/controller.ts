@@ -103,7 +103,7 @@ class JobRuns {
     // Wait until the cache shows our last status write. A stale status does not count some finished pods, so we would
     // create replacements for them.
     if (this.#written.isStale(job)) return undefined;
-    const isCurrent = this.owned.isCurrent(key);
+    const mayManage = this.owned.mayManage(key);
     const claimed = await this.owned.claim(job);
     const released = new Set(
       claimed
@@ -113,7 +113,7 @@ class JobRuns {
     this.#released.set(key, released);
     const backoff = this.#backoffs.get(key) ?? noBackoff;
     const view = observeJob({ job, pods: claimed, released, backoff, nowMs: this.#clock.nowMs(), correct });
-    const managed = await this.#manage(view, isCurrent);
+    const managed = await this.#manage(view, mayManage);
     await this.#account(view, managed);
     if (managed.error !== undefined) throw managed.error;
     const deadlineMs = managed.verdict ? undefined : untilDeadlineMs(job, this.#clock.nowMs(), correct);
@@ -121,11 +121,11 @@ class JobRuns {
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.max(batchMs, Math.min(...waits)) };
   }
 
-  async #manage(view: JobView, isCurrent: boolean): Promise<Managed> {
+  async #manage(view: JobView, mayManage: boolean): Promise<Managed> {
     const { job } = view;
     const verdict = verdictOf(view);
-    if (verdict) return this.#stopPods(view, verdict, isCurrent);
-    if (!isCurrent || job.metadata?.deletionTimestamp) {
+    if (verdict) return this.#stopPods(view, verdict, mayManage);
+    if (!mayManage || job.metadata?.deletionTimestamp) {
       const counts = countsOf(view);
       return { counts, verdict: isComplete(view, counts.active) ? completed : undefined };
     }
@@ -138,9 +138,9 @@ class JobRuns {
   }
 
   /** Deletes the active pods of a Job whose outcome is decided. Their finalizer keeps them until they are counted. */
-  async #stopPods(view: JobView, verdict: Verdict, isCurrent: boolean): Promise<Managed> {
+  async #stopPods(view: JobView, verdict: Verdict, mayManage: boolean): Promise<Managed> {
     const { deleted, error } = await this.owned.delete(view.job, view.active);
-    const isSure = isCurrent && deleted.length === view.active.length;
+    const isSure = mayManage && deleted.length === view.active.length;
     return { counts: without(countsOf(view), deleted), verdict: isSure ? verdict : undefined, error };
   }
 

@@ -134,7 +134,7 @@ void t.test('the first matching tolerationSeconds count from the taint, or from 
   ];
   for (const [name, toleration, expected] of cases) test.equal(tolerates(toleration, taint), expected, name);
   const due = (...tolerations: object[]): number | undefined =>
-    evictionTimeMs({ spec: { tolerations, containers: [] } }, [taint], 0);
+    evictionTimeMs({ spec: { tolerations, containers: [] } }, [taint]);
   test.equal(due(), addedMs, 'a pod without a toleration is evicted at once');
   test.equal(due({ operator: 'Exists' }), undefined, 'a pod without tolerationSeconds is never evicted');
   test.equal(due({ operator: 'Exists', tolerationSeconds: 300 }), addedMs + 300_000);
@@ -147,12 +147,12 @@ void t.test('the first matching tolerationSeconds count from the taint, or from 
   const metadata = { creationTimestamp: later(3_600_000) };
   const conditions = [{ type: 'PodScheduled', status: 'True', lastTransitionTime: later(3_700_000) }];
   test.equal(
-    evictionTimeMs({ metadata, spec }, [taint], 0),
+    evictionTimeMs({ metadata, spec }, [taint]),
     addedMs + 3_900_000,
     'counts from the creation of a pod that is newer than the taint',
   );
   test.equal(
-    evictionTimeMs({ metadata, spec, status: { conditions } }, [taint], 0),
+    evictionTimeMs({ metadata, spec, status: { conditions } }, [taint]),
     addedMs + 4_000_000,
     'counts from when the pod was scheduled',
   );

@@ -91,7 +91,7 @@ class Members {
 
   async sync(set: StatefulSet, key: string, correct: CorrectTime): Promise<Requeue> {
     if (this.#written.isStale(set)) return undefined;
-    const isCurrent = this.owned.isCurrent(key);
+    const mayManage = this.owned.mayManage(key);
     const pods = await this.owned.claim(set, (pod) => ordinalOf(set, pod) !== undefined);
     const revisions = await this.#history.list(set, matcherOfSelector(set.spec?.selector));
     const { revision, collisionCount } = await this.#history.ofTemplate(set, revisions);
@@ -101,7 +101,7 @@ class Members {
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
     for (const pod of pods) await this.#keepMember(set, pod);
-    if (isCurrent) await this.#carryOut(set, planPods(view), known);
+    if (mayManage) await this.#carryOut(set, planPods(view), known);
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
     const requeueAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);

@@ -51,7 +51,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
     async reconcile(pod, key, _, correct) {
       if (pod.metadata?.deletionTimestamp) return undefined;
       const nowMs = clock.nowMs();
-      const dueMs = evictionTimeMs(pod, taintsOf(pod), nowMs, correct);
+      const dueMs = evictionTimeMs(pod, taintsOf(pod), correct);
       if (dueMs === undefined) return undefined;
       // Check again when the eviction is due, because the taint or toleration may have changed by then.
       if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
