@@ -8,6 +8,7 @@ import type { NonResourceRoute } from './request/non-resource-route.ts';
 import type { GatePass, RequestContext } from './request/request-context.ts';
 import type { RequestInfo } from './request/request-info.ts';
 import type { Stage } from './request/stage.ts';
+import { Waiters } from '../base/time/waiters.ts';
 
 /**
  * The endpoint that closes and opens the ChangeGate during the restore of a snapshot. Only administrators may use it.
@@ -51,7 +52,7 @@ export class ChangeGate {
   readonly #catalog: Pick<ResourceCatalog, 'catchUp'>;
   readonly #clock: Clock;
   #running = 0;
-  readonly #drained = new Set<() => void>();
+  readonly #drained = new Waiters();
   #isClosed = false;
   #closings = 0;
   #cancelOpening: () => void = () => {};
@@ -98,7 +99,7 @@ export class ChangeGate {
     this.#closings++;
     this.#cancelOpening();
     this.#cancelOpening = this.#clock.after(closedMsMax, () => (this.#isClosed = false));
-    if (this.#running > 0) await this.#untilDrained();
+    if (this.#running > 0) await this.#drained.wait(drainMsMax, this.#clock);
   }
 
   /**
@@ -124,24 +125,12 @@ export class ChangeGate {
       await write();
     } finally {
       this.#running--;
-      if (this.#running === 0) for (const notify of this.#drained) notify();
+      if (this.#running === 0) this.#drained.wakeAll();
     }
   }
 
   #hasStaleView({ headers }: RequestContext): boolean {
     const seen = headers[seenVersionHeader];
     return typeof seen === 'string' && Number(seen) < this.#restoredAt;
-  }
-
-  #untilDrained(): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        cancel();
-        this.#drained.delete(done);
-        resolve();
-      };
-      const cancel = this.#clock.after(drainMsMax, done);
-      this.#drained.add(done);
-    });
   }
 }

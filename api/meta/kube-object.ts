@@ -14,3 +14,6 @@ export function withoutManagedFields(object: KubeObject): KubeObject {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
 }
+
+/** Returns the resourceVersion as a number, for comparisons; NaN if the object has none. */
+export const versionOf = ({ metadata }: Pick<KubeObject, 'metadata'>): number => Number(metadata?.resourceVersion);

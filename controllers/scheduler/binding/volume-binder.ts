@@ -8,11 +8,11 @@ import { decideClaims, podVolumesOf } from '../pod-volumes.ts';
 import type { NodeInfo, PodInfo } from '../framework.ts';
 import type { ClaimDecision, StorageListers } from '../pod-volumes.ts';
 import type { Reservation, ReservePlugin } from '../reservations.ts';
+import { Waiters } from '../../../base/time/waiters.ts';
+import { versionOf } from '../../../api/meta/kube-object.ts';
 
 /** kube-scheduler's default bindTimeoutSeconds */
 const bindMsDefault = 600_000;
-
-const versionOf = ({ metadata }: PersistentVolumeClaim): number => Number(metadata?.resourceVersion);
 
 /** Binds a pod's claims to volumes before the pod is bound to its node. */
 export class VolumeBinder implements ReservePlugin {
@@ -21,8 +21,8 @@ export class VolumeBinder implements ReservePlugin {
   readonly #storage: StorageListers;
   readonly #clock: Clock;
   readonly #bindMsOf: (pod: Pod) => number | undefined;
-  /** callbacks that wake the waiting `bind` calls whenever a claim or a volume changes */
-  readonly #waiting = new Set<() => void>();
+  /** the `bind` calls that wait for a claim or a volume to change */
+  readonly #waiting = new Waiters();
   #stopped = false;
 
   constructor(
@@ -65,13 +65,14 @@ export class VolumeBinder implements ReservePlugin {
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
     while (!this.#areBound(pod, node, asked)) {
       if (this.#stopped) throw new Error('the scheduler was stopped');
-      if (this.#clock.monotonicMs() >= untilMs) throw new Error('timed out waiting for the claims to be bound');
-      await this.#change(untilMs);
+      const leftMs = untilMs - this.#clock.monotonicMs();
+      if (leftMs <= 0) throw new Error('timed out waiting for the claims to be bound');
+      await this.#waiting.wait(leftMs, this.#clock);
     }
   }
 
   changed(): void {
-    for (const wake of this.#waiting) wake();
+    this.#waiting.wakeAll();
   }
 
   stop(): void {
@@ -121,17 +122,5 @@ export class VolumeBinder implements ReservePlugin {
         throw new Error(`no volume could be provisioned for "${name}" on node ${nodeName}`);
     }
     return areAll;
-  }
-
-  #change(untilMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        cancel();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      const cancel = this.#clock.after(Math.max(0, untilMs - this.#clock.monotonicMs()), wake);
-      this.#waiting.add(wake);
-    });
   }
 }

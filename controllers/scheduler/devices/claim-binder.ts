@@ -15,6 +15,7 @@ import type { ClusterDevices } from './cluster-devices.ts';
 import { unwrittenClaim } from './extended-resources.ts';
 import type { ExtendedNeeds } from './extended-resources.ts';
 import { devicesOn, podDevices, unavailableOn } from './pod-devices.ts';
+import { Waiters } from '../../../base/time/waiters.ts';
 
 const conflictsMax = 5;
 /** how often to check whether device preparation has timed out */
@@ -28,8 +29,8 @@ export class ClaimBinder implements ReservePlugin {
   readonly #clock: Clock;
   readonly #boundMsOf: (pod: Pod) => number | undefined;
   readonly #recorderOf: (pod: Pod) => EventRecorder;
-  /** callbacks that wake the pods that wait for their devices to be prepared */
-  readonly #waiting = new Set<() => void>();
+  /** the pods that wait for their devices to be prepared */
+  readonly #waiting = new Waiters();
   #stopped = false;
 
   /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
@@ -53,7 +54,7 @@ export class ClaimBinder implements ReservePlugin {
 
   /** Wakes the pods that wait for their devices. Must be called whenever a claim changes. */
   changed(): void {
-    for (const wake of this.#waiting) wake();
+    this.#waiting.wakeAll();
   }
 
   stop(): void {
@@ -168,20 +169,8 @@ export class ClaimBinder implements ReservePlugin {
       if (states.includes('failed')) throw new Error('the devices of the pod could not be prepared');
       if (!states.includes('waiting')) return;
       if (this.#stopped) throw new Error('the scheduler was stopped');
-      await this.#change();
+      await this.#waiting.wait(recheckMs, this.#clock);
     }
-  }
-
-  #change(): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        cancel();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      const cancel = this.#clock.after(recheckMs, wake);
-      this.#waiting.add(wake);
-    });
   }
 
   /** Removes the pod's reservation from the claim. If the scheduler created the claim, deletes it instead. */

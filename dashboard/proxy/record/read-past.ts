@@ -3,6 +3,7 @@ import { parseJsonLines } from '../../../client/json-lines.ts';
 import type { Transport } from '../../../client/transport.ts';
 import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
+import { versionOf } from '../../../api/meta/kube-object.ts';
 
 const pageItems = 200;
 /**
@@ -51,8 +52,6 @@ export interface PastRequest {
   readonly pause: () => Promise<void>;
   readonly signal: AbortSignal;
 }
-
-const versionOf = ({ metadata }: AnyObject): number => Number(metadata?.resourceVersion);
 
 /**
  * Thrown if the server's watch cache of a kind begins later than the store's history, because the cache started late or
