@@ -3,7 +3,7 @@ import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { itemElement, ListItemError } from './list-items.ts';
 import { fieldElement, type PathElement } from './path-element.ts';
-import { goDetailed, goPlain, goTypeOf, TypedError, typedProblem, type TypedProblem } from './typed-error.ts';
+import { goDetailed, goTypeOf, TypedError, typedProblem, type TypedProblem } from './typed-error.ts';
 import {
   kindOfValue,
   valueSchema,
@@ -12,6 +12,7 @@ import {
   type ScalarKind,
   type TypedSchema,
 } from './typed-schema.ts';
+import { goPlain } from '../meta/go-text.ts';
 
 class Walk {
   readonly problems: TypedProblem[] = [];

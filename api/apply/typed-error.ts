@@ -33,19 +33,6 @@ export function goTypeOf(value: unknown): string {
 
 const sortedKeys = (value: Record<string, unknown>): string[] => Object.keys(value).sort();
 
-/** Formats a value like Go's `%v`: `map[a:1 b:[x y]]` */
-export function goPlain(value: unknown): string {
-  if (value === null || value === undefined) return '<nil>';
-  if (typeof value === 'string') return value;
-  if (Array.isArray(value)) return `[${value.map(goPlain).join(' ')}]`;
-  if (isObject(value)) {
-    return `map[${sortedKeys(value)
-      .map((key) => `${key}:${goPlain(value[key])}`)
-      .join(' ')}]`;
-  }
-  return JSON.stringify(value);
-}
-
 /** Formats a value like Go's `%#v`: `map[string]interface {}{"a":1}` */
 export function goDetailed(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)';

@@ -31,13 +31,15 @@ export const encodeMessage = (object: object, gvk: GroupVersionKind): Uint8Array
 export const encodeListItem = (item: object, gvk: GroupVersionKind): Uint8Array =>
   encodeElement(knownSchema(gvk), 'items', item);
 
+export const lengthOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { length }) => sum + length, 0);
+
 /** Wraps a message, given in `parts`, into Kubernetes' protobuf envelope. */
 export function envelopeOf(parts: readonly Uint8Array[], gvk: GroupVersionKind): Uint8Array[] {
   const writer = protobuf.Writer.create();
   writer.uint32(10).fork();
   writer.uint32(10).string(apiVersionOf(gvk)).uint32(18).string(gvk.kind);
   writer.ldelim();
-  writer.uint32(18).uint32(parts.reduce((sum, { length }) => sum + length, 0));
+  writer.uint32(18).uint32(lengthOf(parts));
   const end = protobuf.Writer.create().uint32(26).string('').uint32(34).string('').finish();
   return [prefix, writer.finish(), ...parts, end];
 }
@@ -45,7 +47,7 @@ export function envelopeOf(parts: readonly Uint8Array[], gvk: GroupVersionKind):
 /** Encodes any known object, including lists, Status and options. Throws for an unknown type. */
 export function encodeObject(object: unknown, gvk: GroupVersionKind): Uint8Array {
   const parts = envelopeOf([encodeMessage(object as object, gvk)], gvk);
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  const bytes = new Uint8Array(lengthOf(parts));
   let at = 0;
   for (const part of parts) {
     bytes.set(part, at);

@@ -5,7 +5,6 @@
  *     .items[0:2]   .items[0,2]   .status.conditions[?(@.type=="Ready")].status
  */
 import { isObject } from '../../base/json-object.ts';
-import { largeIntegerOf } from '../meta/large-integer.ts';
 
 type Step =
   | { readonly field: string }
@@ -139,14 +138,4 @@ function holds(item: unknown, { path, operator, value }: Filter): boolean {
   if (operator === '<') return left < right;
   if (operator === '>') return left > right;
   return operator === '<=' ? left <= right : left >= right;
-}
-
-/** Formats a value like Go: `[a b]`, `map[a:1]`. */
-export function printedValue(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(printedValue).join(' ')}]`;
-  if (typeof value === 'string') return String(largeIntegerOf(value) ?? value);
-  if (typeof value === 'number' || typeof value === 'boolean') return String(value);
-  if (!isObject(value)) return '<nil>';
-  const keys = Object.keys(value).sort();
-  return `map[${keys.map((key) => `${key}:${printedValue(value[key])}`).join(' ')}]`;
 }

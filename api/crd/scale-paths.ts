@@ -2,8 +2,8 @@ import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { goTypeOf } from '../apply/typed-error.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
-import { printedValue } from './json-path.ts';
 import type { CustomResourceSubresourceScale } from '../types/apiextensions-v1.ts';
+import { goPlain } from '../meta/go-text.ts';
 
 const int32Max = 2 ** 31 - 1;
 
@@ -37,7 +37,7 @@ export function setAtPath(object: Record<string, unknown>, path: string, value: 
 export function wrongTypeAt(object: unknown, path: string, wanted: 'int64' | 'string'): string | undefined {
   const value = valueAtPath(object, path);
   if (value === undefined || goTypeOf(value) === wanted) return undefined;
-  const shown = printedValue(value);
+  const shown = goPlain(value);
   return `.${partsOf(path).join('.')} accessor error: ${shown} is of the type ${goTypeOf(value)}, expected ${wanted}`;
 }
 

@@ -3,11 +3,10 @@
  * because ratcheting (ignoring errors in unchanged parts) needs the old value at every level.
  */
 import { isObject } from '../../base/json-object.ts';
-import { printedValue } from './json-path.ts';
 import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
-import { goQuote } from '../meta/go-text.ts';
+import { goQuote, goPlain } from '../meta/go-text.ts';
 import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
@@ -198,9 +197,7 @@ function checkEnum(value: unknown, schema: SchemaProps, place: Place, findings: 
   const allowed = schema.enum ?? [];
   findings.matches++;
   if (allowed.length === 0 || allowed.some((candidate) => candidate !== null && deepEqual(candidate, value))) return;
-  const names = allowed.map((candidate) =>
-    typeof candidate === 'string' ? printedValue(candidate) : exactJson(candidate),
-  );
+  const names = allowed.map((candidate) => (typeof candidate === 'string' ? goPlain(candidate) : exactJson(candidate)));
   findings.add(notSupported(fieldOf(place), value, names));
 }
 

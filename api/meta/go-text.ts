@@ -1,5 +1,6 @@
 /** Formats values like Go's fmt, because Kubernetes' messages contain such text. */
-import { exactJson } from './large-integer.ts';
+import { exactJson, largeIntegerOf } from './large-integer.ts';
+import { isObject } from '../../base/json-object.ts';
 
 const escapes: Record<string, string> = {
   '"': '\\"',
@@ -59,4 +60,14 @@ export function compareText(a: string, b: string): number {
     return x - y;
   }
   return a.length - b.length;
+}
+
+/** Formats a value like Go's `%v`: `map[a:1 b:[x y]]` */
+export function goPlain(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(goPlain).join(' ')}]`;
+  if (typeof value === 'string') return String(largeIntegerOf(value) ?? value);
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value);
+  if (!isObject(value)) return '<nil>';
+  const keys = Object.keys(value).sort();
+  return `map[${keys.map((key) => `${key}:${goPlain(value[key])}`).join(' ')}]`;
 }

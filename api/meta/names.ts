@@ -28,7 +28,7 @@ export function regexMessage(message: string, format: string, ...examples: strin
   return `${message} (e.g. ${shown}regex used for validation is '${format}')`;
 }
 
-const byteLength = (text: string): number => {
+export const byteLength = (text: string): number => {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
@@ -37,7 +37,10 @@ const byteLength = (text: string): number => {
   }
   return bytes;
 };
-export { byteLength };
+
+/** Returns the UTF-8 size of all keys and values. */
+export const mapBytes = (map: Readonly<Record<string, string>> | undefined): number =>
+  Object.entries(map ?? {}).reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);
 
 const full = (format: string): RegExp => new RegExp(`^(?:${format})$`);
 const dns1123LabelRegex = full(dns1123Label);

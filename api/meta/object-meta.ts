@@ -5,7 +5,7 @@ import { forbidden, invalid, required, tooLong } from './field-error.ts';
 import type { FieldError } from './field-error.ts';
 import { goQuote } from './go-text.ts';
 import { validateLabels } from './labels.ts';
-import { byteLength, isDns1123Label, isQualifiedName } from './names.ts';
+import { byteLength, isDns1123Label, isQualifiedName, mapBytes } from './names.ts';
 import type { NameCheck } from './names.ts';
 
 export const fieldImmutable = 'field is immutable';
@@ -23,12 +23,10 @@ export const validateNonnegative = (value: number | undefined, path: string): Fi
 
 export function validateAnnotations(annotations: Record<string, string> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  let bytes = 0;
   for (const key of Object.keys(annotations ?? {})) {
     for (const message of isQualifiedName(key.toLowerCase())) errors.push(invalid(path, key, message));
-    bytes += byteLength(key) + byteLength((annotations as Record<string, string>)[key] as string);
   }
-  if (bytes > annotationsBytesMax) errors.push(tooLong(path, annotationsBytesMax));
+  if (mapBytes(annotations) > annotationsBytesMax) errors.push(tooLong(path, annotationsBytesMax));
   return errors;
 }
 

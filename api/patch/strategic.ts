@@ -14,6 +14,7 @@ import { newBadRequest, newUnprocessablePatch, StatusError } from '../meta/statu
 import { structOf } from '../schema/schema.ts';
 import type { SchemaField, TypeNode } from '../schema/schema.ts';
 import { deleteValues, orderLike, orderMerged, positions, uniqueValues } from './list-order.ts';
+import { goPlain } from '../meta/go-text.ts';
 
 type Json = Record<string, unknown>;
 
@@ -64,7 +65,7 @@ function mergeMap(original: Json, patch: Json, node: TypeNode | undefined): Json
   const directed = getOwn(patch, directive);
   if (directed !== undefined) {
     if (directed === 'delete') return {};
-    if (directed !== 'replace') throw fault(`unknown patch type: ${goText(directed)} in map: ${goText(patch)}`);
+    if (directed !== 'replace') throw fault(`unknown patch type: ${goPlain(directed)} in map: ${goPlain(patch)}`);
     delete patch[directive];
     return patch;
   }
@@ -169,7 +170,7 @@ function checkOrder(patched: unknown[], order: unknown[], mergeKey: string): voi
   );
   if (orderLike(wanted, order, mergeKey, isDirective)) return;
   throw fault(
-    `The order in patch list:\n${goText(patched)}\n doesn't match ${setElementOrder} list:\n${goText(order)}\n`,
+    `The order in patch list:\n${goPlain(patched)}\n doesn't match ${setElementOrder} list:\n${goPlain(order)}\n`,
   );
 }
 
@@ -179,7 +180,7 @@ function checkMergeKeys(mergeKey: string, ...lists: unknown[][]): void {
     if (!isObject(item)) throw fault(`expected a map[string]interface {}, but received a ${typeof item}`);
     const isReplace = item[directive] === 'replace' && Object.keys(item).length === 1;
     if (!isReplace && !Object.hasOwn(item, mergeKey)) {
-      throw fault(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
+      throw fault(`map: ${goPlain(item)} does not contain declared merge key: ${mergeKey}`);
     }
   }
 }
@@ -222,7 +223,7 @@ function applyItemDirectives(live: unknown[], patched: unknown[], mergeKey: stri
       checkMergeKeys(mergeKey, [item]);
       deleted.add(item[mergeKey]);
     } else if (directed === 'merge') throw fault('merging lists cannot yet be specified in the patch');
-    else throw fault(`unknown patch type: ${goText(directed)} in map: ${goText(item)}`);
+    else throw fault(`unknown patch type: ${goPlain(directed)} in map: ${goPlain(item)}`);
   }
   const kept = live.filter((item) => !isObject(item) || !deleted.has(getOwn(item, mergeKey)));
   return replaces ? [items, []] : [kept, items];
@@ -250,12 +251,4 @@ function withoutNulls(value: unknown): unknown {
   const kept: Json = {};
   for (const key of Object.keys(value)) if (value[key] !== null) setOwn(kept, key, withoutNulls(value[key]));
   return kept;
-}
-
-/** `%v` of Go: `map[a:1 b:[x y]]` */
-function goText(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;
-  if (!isObject(value)) return typeof value === 'string' ? value : value === null ? '<nil>' : JSON.stringify(value);
-  const entries = Object.keys(value).sort();
-  return `map[${entries.map((key) => `${key}:${goText(value[key])}`).join(' ')}]`;
 }

@@ -1,5 +1,5 @@
 import { invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
-import { byteLength } from '../meta/names.ts';
+import { mapBytes } from '../meta/names.ts';
 import { annotationsBytesMax } from '../meta/object-meta.ts';
 import { qualifiedName } from './field-checks.ts';
 
@@ -12,10 +12,8 @@ function domainPrefixedKey(path: string, key: string): FieldError[] {
 
 /** Validates annotations that are passed to a certificate's signer. Checks only their keys and total size. */
 export function validateUserAnnotations(annotations: Record<string, string> | undefined, path: string): FieldError[] {
-  const entries = Object.entries(annotations ?? {});
-  const bytes = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);
   return [
-    ...entries.flatMap(([key]) => domainPrefixedKey(path, key.toLowerCase())),
-    ...(bytes > annotationsBytesMax ? [tooLong(path, annotationsBytesMax)] : []),
+    ...Object.keys(annotations ?? {}).flatMap((key) => domainPrefixedKey(path, key.toLowerCase())),
+    ...(mapBytes(annotations) > annotationsBytesMax ? [tooLong(path, annotationsBytesMax)] : []),
   ];
 }

@@ -1,6 +1,6 @@
 /** Builds the table rows of custom resources. Each column selects its value with a JSONPath. */
-import { findByJsonPath, parseJsonPath, printedValue, type JsonPath } from '../../api/crd/json-path.ts';
-import { goJson } from '../../api/meta/go-text.ts';
+import { findByJsonPath, parseJsonPath, type JsonPath } from '../../api/crd/json-path.ts';
+import { goJson, goPlain } from '../../api/meta/go-text.ts';
 import { largeIntegerOf } from '../../api/meta/large-integer.ts';
 import { timeMsOf } from '../../api/meta/time.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -10,7 +10,7 @@ import { since } from '../../api/columns/human-duration.ts';
 import type { Cell, Columns } from '../../api/columns/columns.ts';
 
 function cellOf(value: unknown, type: string, nowMs: number): Cell {
-  if (type === 'string') return typeof value === 'object' && value !== null ? goJson(value) : printedValue(value);
+  if (type === 'string') return typeof value === 'object' && value !== null ? goJson(value) : goPlain(value);
   if (value === null || value === undefined) return null;
   if (largeIntegerOf(value) !== undefined) return type === 'integer' || type === 'number' ? (value as string) : null;
   if (type === 'integer') return typeof value === 'number' ? Math.trunc(value) : null;

@@ -1,3 +1,6 @@
+/** A longer list is sent in parts, uncompressed. Joining and compressing it would take seconds and several copies. */
+export const wholeBytesMax = 32 * 1024 * 1024;
+
 /** A streamed body, for watches and logs. */
 export interface ReplyStream {
   /** the bytes that the client has not read yet. The buffer is unbounded, so each writer must limit it */

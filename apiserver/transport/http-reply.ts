@@ -5,13 +5,11 @@ import type { Outlet } from './outlet.ts';
 import type { RequestEnd } from './request-end.ts';
 import type { OpenAnswer, SlowReaders } from './slow-readers.ts';
 import { warningHeaders } from '../request/warning-headers.ts';
+import { lengthOf } from '../../api/codec/protobuf.ts';
+import { wholeBytesMax } from '../request/reply.ts';
 
 /** smaller responses are not compressed, as in kube-apiserver */
 const compressedBytesMin = 128 * 1024;
-/** A longer list is not compressed, because that would take seconds and two more copies of it. */
-const compressedBytesMax = 32 * 1024 * 1024;
-
-const lengthOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { length }) => sum + length, 0);
 const warningsMax = 256;
 
 /** Replaces the characters that a header cannot contain, because Node.js would throw while it sends the response. */
@@ -109,7 +107,7 @@ export class HttpReply implements Reply, OpenAnswer {
   send(code: number, contentType: string, body: string | Uint8Array | readonly Uint8Array[]): void {
     if (typeof body === 'string') this.#send(code, contentType, Buffer.from(body));
     else if (body instanceof Uint8Array) this.#send(code, contentType, body);
-    else if (this.takesParts && (!this.takesGzip || lengthOf(body) > compressedBytesMax))
+    else if (this.takesParts && (!this.takesGzip || lengthOf(body) > wholeBytesMax))
       this.#sendParts(code, contentType, body);
     else this.#send(code, contentType, Buffer.concat(body));
   }

@@ -1,6 +1,6 @@
 /** Validates the parameters of StorageClasses and VolumeAttributesClasses. */
 import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
-import { byteLength } from '../../meta/names.ts';
+import { mapBytes } from '../../meta/names.ts';
 import { qualifiedName } from '../../validation/field-checks.ts';
 
 const parametersMax = 512;
@@ -15,8 +15,7 @@ export function validateParameters(parameters: Record<string, string> | undefine
   if (entries.length > parametersMax) return [tooLong(at, parametersMax)];
   const errors: FieldError[] = [];
   if (entries.some(([key]) => key === '')) errors.push(invalid(at, '', 'field can not be empty.'));
-  const bytes = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);
-  if (bytes > parametersBytesMax) errors.push(tooLong(at, parametersBytesMax));
+  if (mapBytes(parameters) > parametersBytesMax) errors.push(tooLong(at, parametersBytesMax));
   if (!mayBeEmpty && entries.length === 0) errors.push(required(at, 'must contain at least one key/value pair'));
   return errors;
 }

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { forbidden, invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
-import { byteLength, nameIsDnsSubdomain, rangeMessage } from '../../meta/names.ts';
+import { byteLength, nameIsDnsSubdomain, rangeMessage, mapBytes } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { VolumeAttachment, VolumeAttachmentSource, VolumeError } from '../../types/storage-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
@@ -31,10 +31,7 @@ function validateVolumeError(error: VolumeError | undefined, path: string): Fiel
 
 function validateAttachment({ metadata, spec, status }: VolumeAttachment): FieldError[] {
   const volume = spec?.source?.persistentVolumeName;
-  const bytes = Object.entries(status?.attachmentMetadata ?? {}).reduce(
-    (sum, [key, value]) => sum + byteLength(key) + byteLength(value),
-    0,
-  );
+  const bytes = mapBytes(status?.attachmentMetadata);
   return [
     ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
     ...csiDriverName('spec.attacher', spec?.attacher),

@@ -17,12 +17,8 @@ import { metaVersion, partialOf, sendAny, tableOf } from '../answer.ts';
 import { jsonParts, partBytes } from './json-parts.ts';
 import type { Form } from '../negotiation.ts';
 import { inRequestedVersion } from '../../objects/stored-version.ts';
+import { wholeBytesMax } from '../../request/reply.ts';
 
-/**
- * Lists above this size are streamed while they are encoded, without compression. Buffering all their parts would
- * take several times their size in memory.
- */
-const wholeBytesMax = 32 * 1024 * 1024;
 /** the limit of bytes buffered for a client */
 const waitingBytesMax = 4 * partBytes;
 
