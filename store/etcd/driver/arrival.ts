@@ -1,4 +1,5 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
+import { Waiters } from '../../../base/time/waiters.ts';
 import type { Publish } from '../state-machine/command.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
@@ -26,7 +27,7 @@ export class JoinTracker {
   /** resolves when the member has joined, and has contacted a quorum at least once since its process started */
   readonly ready: Promise<void>;
   readonly #options: JoinTrackerOptions;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new Waiters();
   #resolveReady = (): void => {};
   #isDone = false;
 
@@ -44,27 +45,18 @@ export class JoinTracker {
   check(): void {
     const { id, state } = this.#options;
     this.#isDone ||= (state().members.get(id)?.clientUrls.length ?? 0) > 0;
-    if (this.#isDone) for (const wake of this.#waiting) wake();
+    if (this.#isDone) this.#waiting.wakeAll();
   }
 
   /** Resolves when the member has joined, or rejects after the request timeout. */
-  wait(): Promise<void> {
-    if (this.#isDone) return Promise.resolve();
+  async wait(): Promise<void> {
     const { clock, timeoutMs } = this.#options;
-    return new Promise((resolve, reject) => {
-      const wake = (): void => {
-        this.#waiting.delete(wake);
-        cancel();
-        if (this.#isDone) resolve();
-        else reject(etcdError('not-joined'));
-      };
-      const cancel = clock.after(timeoutMs, wake);
-      this.#waiting.add(wake);
-    });
+    if (!this.#isDone) await this.#waiting.wait(timeoutMs, clock);
+    if (!this.#isDone) throw etcdError('not-joined');
   }
 
   start(publish: Publish, proposer: Proposer, barrier: ReadBarrier): void {
-    this.#options.signal.addEventListener('abort', () => this.#waiting.forEach((wake) => wake()));
+    this.#options.signal.addEventListener('abort', () => this.#waiting.wakeAll());
     void this.#repeat(() => this.#publish(publish, proposer));
     void this.#repeat(async () => {
       await this.wait();
