@@ -26,8 +26,8 @@ const defaultReadTimeoutMs = 5_000;
 const readRetryMsMax = 500;
 
 /**
- * Drives one Raft core. In each "turn" it takes a Ready and does its work. All calls into the core are synchronous and
- * come from this class or its parts, so they never interleave.
+ * Drives one Raft core. In each iteration of the event loop (a "turn") it takes a Ready and does its work. All calls
+ * into the core are synchronous and come from this class or its parts, so they never interleave.
  */
 export class RaftMember implements RaftNode, TransportEvents {
   readonly id: NodeId;
@@ -109,7 +109,7 @@ export class RaftMember implements RaftNode, TransportEvents {
       applier: this.#applier,
       cutter: this.#cutter,
       commit: this.#commit,
-      enter: (action) => this.#enterUrgently(action),
+      enter,
       send: (message) => this.#send(message),
       onRestored: () => this.#afterApply(),
       onFailed: fail,
@@ -243,7 +243,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#heartbeats.onMessages(messages);
     // all messages of a batch come from the same peer
     if (messages[0] !== undefined) this.#links.heard(messages[0].from);
-    this.#enterUrgently(() => {
+    this.#enter(() => {
       for (const message of messages) if (this.#gate.admits(message)) this.#raw.step(message);
     });
   }
@@ -277,12 +277,6 @@ export class RaftMember implements RaftNode, TransportEvents {
   #enter(action: () => void): void {
     this.#attempt(action);
     this.#wakeIfReady();
-  }
-
-  /** Like `#enter`, for messages and finished disk writes. Clients wait for them, so the turn precedes other events. */
-  #enterUrgently(action: () => void): void {
-    this.#attempt(action);
-    this.#turns.next();
   }
 
   /** Requests a turn only if there is work. Most ticks and heartbeats create no work, so an idle member sleeps. */

@@ -1,16 +1,14 @@
 import type { Clock } from '../../base/clock.ts';
-import { inMicrotask } from '../../base/time/microtask.ts';
 
 /**
- * Schedules a member's turns; a turn handles one Ready. A turn runs at once (`now`), after the current event (`next`)
- * or after all pending events (`wake`), but never inside another turn. `wake` costs an event loop iteration, so call it
+ * Schedules a member's turns; a turn handles one Ready. A turn runs either at once (`now`) or after all pending
+ * callbacks (`wake`), but never inside another turn. Even an empty turn costs an event loop iteration, so call `wake`
  * only when there is work.
  */
 export class TurnScheduler {
   readonly #clock: Clock;
   readonly #turn: () => void;
   #scheduled = false;
-  #isNext = false;
   #running = false;
   #stopped = false;
 
@@ -25,15 +23,6 @@ export class TurnScheduler {
     this.#scheduled = true;
     this.#clock.soon(() => {
       this.#scheduled = false;
-      this.now();
-    });
-  }
-
-  next(): void {
-    if (this.#isNext) return;
-    this.#isNext = true;
-    inMicrotask(() => {
-      this.#isNext = false;
       this.now();
     });
   }

@@ -1,5 +1,4 @@
 import { systemClock } from '../../../base/clock.ts';
-import { inMicrotask } from '../../../base/time/microtask.ts';
 import { grpcCode } from '../server.ts';
 import type { GrpcCode, GrpcError } from '../server.ts';
 import { clientTls } from '../tls.ts';
@@ -44,7 +43,8 @@ export class GrpcStream {
     this.#events = events;
     this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
       messageBytesMax: maxMessageBytes,
-      soon: inMicrotask, // the messages of one callback share a write
+      // the messages of one callback share a write; a promise costs less than `nextTick` or `queueMicrotask`
+      soon: (write) => void Promise.resolve().then(write),
     });
     const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
     const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };
