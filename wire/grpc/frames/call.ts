@@ -16,6 +16,8 @@ export interface CallOutlet {
   send(call: Call, message: Uint8Array): void;
   /** the handler has read a message, so the client may send more */
   taken(call: Call): void;
+  /** discards the responses and the status that wait for flow control */
+  dropUnsent(call: Call): void;
   finish(call: Call, code: GrpcCode, message: string): void;
 }
 
@@ -157,9 +159,10 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     }
   }
 
-  /** Ends the call because of a bad request. Its handler may be running, and must stop. */
+  /** Ends the call at once, because of a bad request or its deadline. Its handler may be running, and must stop. */
   refuse(error: unknown): void {
     this.abort();
+    this.#outlet.dropUnsent(this);
     this.fail(error);
   }
 

@@ -93,12 +93,8 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     // while responses are queued, ask for the next check as soon as the timer allows, to see if the client reads them
     let nextMs = queuedBytes > 0 ? nowMs : Infinity;
     for (const call of this.#calls.values()) {
-      if (call.deadlineMs > nowMs) {
-        nextMs = Math.min(nextMs, call.deadlineMs);
-        continue;
-      }
-      call.abort();
-      this.finish(call, grpcCode.deadlineExceeded, 'context deadline exceeded');
+      if (call.deadlineMs > nowMs) nextMs = Math.min(nextMs, call.deadlineMs);
+      else call.refuse(new GrpcError(grpcCode.deadlineExceeded, 'context deadline exceeded'));
     }
     return nextMs;
   }
@@ -108,6 +104,12 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (!call.plain) this.#writer.send(call, message);
     else if (call.headersSent) this.#writer.sendPlain(call, message);
     else this.#writer.sendPlainHead(call, message as unknown as PlainHead);
+  }
+
+  dropUnsent(call: Call): void {
+    this.#writer.windows.forget(call);
+    call.dropOutbound();
+    call.status = undefined;
   }
 
   finish(call: Call, code: GrpcCode, message: string): void {

@@ -8,7 +8,7 @@ import { sleep } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { findPeer, skipUnlessInstalled } from '../../../testing/peers.ts';
 import { plainText } from '../plain-text.ts';
-import type { GrpcServerOptions, HttpHandler, Method } from '../server.ts';
+import type { GrpcServerOptions, HttpHandler, Method, ServerStream } from '../server.ts';
 import { wholeBody } from '../testing/whole-body.ts';
 import { errorCode, frameType, preface } from '../../http2/frame.ts';
 import { FrameReader } from '../../http2/frame-reader.ts';
@@ -289,4 +289,31 @@ void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) 
     (error: unknown) => error as { stdout: string },
   );
   t.match(stdout, /145 tests, 145 passed, 0 skipped, 0 failed/);
+});
+
+void t.test('a deadline or a refused request ends a call whose client reads nothing', async (t) => {
+  const flood = (path: string, then: (call: ServerStream<unknown, unknown>) => Promise<void>): Method => ({
+    ...echo,
+    kind: 'bidi-stream',
+    path,
+    handle(call) {
+      call.send(Buffer.alloc(2 ** 20));
+      return then(call);
+    },
+  });
+  const methods = [
+    flood('/t.T/Wait', (call) => call.drained()),
+    flood('/t.T/Fail', () => Promise.reject(new Error('failed'))),
+  ];
+  const client = http2.connect((await serve(t, { methods, maxRequestBytes: 10 })).url).on('error', () => {});
+  t.teardown(() => client.destroy());
+  const statusOf = (path: string, headers: object, request = ''): Promise<unknown> =>
+    new Promise((resolve) => {
+      const call = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', ...headers });
+      call.on('error', () => {}).on('trailers', (trailers) => resolve(trailers['grpc-status']));
+      call.end(bytesOfHex(request));
+    });
+  t.equal(await statusOf('/t.T/Wait', { 'grpc-timeout': '50m' }), '4');
+  t.equal(await statusOf('/t.T/Fail', { 'grpc-timeout': '50m' }), '4');
+  t.equal(await statusOf('/t.T/Wait', {}, '00 0000000b'), '8');
 });
