@@ -6,24 +6,15 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
-import {
-  removalReasonOf,
-  isRecoveredFrom,
-  isVoting,
-  linkName,
-  otherMachines,
-  ownMachine,
-} from '../state/config/machine-table.ts';
-import type { Machine, MachineTable } from '../state/config/machine-table.ts';
+import { removalReasonOf, isVoting, linkName, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
 import { certificateCheckMs } from '../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
-import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 import type { MemberRequest } from '../plan/plan-members.ts';
 import { changeMembers, performSteps, planMemberRequest, withRun } from '../plan/run.ts';
-import { restartComponent } from '../plan/start/restart-component.ts';
-import { everyComponent, forgetRun, runningComponents, stateOf } from '../processes/processes.ts';
+import { everyComponent, forgetRun } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { apiReadiness } from '../members/status/api-readiness.ts';
 import type { Host } from './admission.ts';
@@ -103,44 +94,13 @@ const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   });
 };
 
-async function requireApi(layout: Layout): Promise<void> {
-  if ((await apiReadiness(layout, layout.config.port)) !== undefined) throw new Error('no API server is ready');
-}
-
-/**
- * Restarts the components that have outlived a `kuorum recover` on another machine; containers keep running. The
- * recovered store reuses the revisions of lost writes, so their watches would keep those writes and skip new ones.
- */
-export function restartAfterRecovery(initial: MachineTable): Duty {
-  let known = initial;
-  /** process IDs by component */
-  const stale = new Map<string, number | undefined>();
-  return async ({ layout, link }, _, log) => {
-    if (isRecoveredFrom(known, link.table)) {
-      for (const name of runningComponents(layout()))
-        if (name !== linkName) stale.set(name, stateOf(layout(), name).pid);
-    }
-    known = link.table;
-    for (const [name, pid] of stale) {
-      if (stateOf(layout(), name).state === 'paused') continue;
-      // without the API, a restart would hold the lock for minutes
-      await requireApi(layout());
-      await withLock(layout(), log, async (now) => {
-        if (stateOf(now, name).pid !== pid) return;
-        log.info({}, `restarting ${plainName(name)}, because its caches are older than the recovery`);
-        await restartComponent(now, name, undefined);
-      });
-      stale.delete(name);
-    }
-  };
-}
-
 /** Runs a duty only on a machine with a voting member, and only once an API server is ready. */
 const onVotersOnly =
   (duty: Duty): Duty =>
   async (host, own, log) => {
     if (!isVoting(own)) return;
-    await requireApi(host.layout());
+    const problem = await apiReadiness(host.layout(), host.layout().config.port);
+    if (problem !== undefined) throw new Error('no API server is ready');
     await duty(host, own, log);
   };
 

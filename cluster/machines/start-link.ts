@@ -11,7 +11,7 @@ import { stateOf } from '../processes/processes.ts';
 import { noteAnswering } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
 import { answerRecovery, noteServing, yieldToMajority } from './dismissal.ts';
-import { restartAfterRecovery, startPeriodicTasks } from './duties.ts';
+import { startPeriodicTasks } from './duties.ts';
 import { Mirror } from './mirror.ts';
 import { PodLink } from './pod-link.ts';
 import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf } from './services.ts';
@@ -75,7 +75,6 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
   const duties = startPeriodicTasks(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
     'record that the cluster is serving': () => noteServing(host),
-    'restart the components after a recovery': restartAfterRecovery(config.machines),
     'fetch images': () => images.follow(),
     'connect the pods': () => pods.follow(),
   });

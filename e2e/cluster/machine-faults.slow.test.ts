@@ -196,10 +196,15 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
   });
 
   await step('after quorum loss, one machine recovers the cluster, and keeps its workers', async (t) => {
+    const pods = '/api/v1/pods';
+    const lostVersion = Number(JSON.parse(await d.ok(`kubectl get --raw ${pods}`)).metadata.resourceVersion) + 1000;
     await c.powerCut();
     t.match(await b.ok('kuorum down && kuorum recover --yes && kuorum up --detach'), /This removes the machines c/);
-    await d.until('kuorum logs link', /restarting node-\S+ because its caches are older than the recovery/);
     await write(d);
+    t.match(
+      await d.ok(`kubectl get --raw '${pods}?watch=1&timeoutSeconds=20&resourceVersion=${lostVersion}'`),
+      /"code":410/,
+    );
     t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
     await c.boot();
     const { stderr } = await c.run('kuorum up --detach');

@@ -49,7 +49,7 @@ interface StateFile {
   readonly started?: readonly string[];
   /** true if the replicas' stores come from a backup, so each replica had a store before its first start */
   readonly restored?: boolean;
-  /** the highest revision to which `kuorum restore` has bumped the store */
+  /** the highest revision to which `restore` or `recover` has bumped the store */
   readonly restoredRevision?: number | undefined;
   /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
@@ -72,12 +72,10 @@ export function startedReplicas(dataDir: string): readonly string[] | undefined 
 /** True if the replicas' stores come from a backup. */
 export const isRestored = (dataDir: string): boolean => readState(dataDir)?.restored === true;
 
-/**
- * How much `kuorum restore` raises the revision by default: far beyond any revision that clients saw after the backup.
- */
+/** How much `restore` and `recover` raise the revision: far beyond the revisions of the lost writes. */
 export const defaultRevisionBump = 1_000_000_000;
 
-/** Returns the highest revision to which `kuorum restore` has bumped the store, or 0. Old files lack the field. */
+/** Returns the highest revision to which `restore` or `recover` has bumped the store, or 0. Old files lack it. */
 export function restoredRevisionOf(dataDir: string): number {
   const state = readState(dataDir);
   return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);

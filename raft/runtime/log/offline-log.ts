@@ -12,6 +12,7 @@ import type { Disk } from '../disk/disk.ts';
 import { openWal } from '../wal/open-wal.ts';
 import type { SnapshotMark, WalMetadata } from '../wal/payload.ts';
 import { listSegments } from '../wal/segment-files.ts';
+import type { WalWrite } from '../wal/wal.ts';
 import { type LogExtent, checkAgainstState } from './check-against-state.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 
@@ -125,18 +126,17 @@ export async function checkOfflineLog(
   await checkAgainstState(dataDir, offline, applied, await SnapshotStore.open(join(dataDir, 'snap'), true, log, disk));
 }
 
-/** Appends entries to the log; they are durable when it resolves. The caller must have locked the directory. */
+/** Appends to the log; the write is durable when it resolves. The caller must have locked the directory. */
 export async function appendToOfflineLog(
   dataDir: string,
   metadata: WalMetadata,
-  entries: readonly Entry[],
-  hardState: HardState,
+  write: WalWrite,
   log: Log,
 ): Promise<void> {
   const { wal } = await openWal(options(dataDir, metadata, log, systemDisk));
   try {
     await Promise.race([
-      new Promise<void>((resolve) => wal.append({ entries, hardState }, true, resolve)),
+      new Promise<void>((resolve) => wal.append(write, true, resolve)),
       wal.failed.then((error) => {
         throw error;
       }),

@@ -5,11 +5,11 @@ import { silentLog } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { commandCodec, entryCodec } from '../state-machine/command.ts';
+import { noListener } from '../state-machine/machine-listener.ts';
 import { StoreMachine } from '../state-machine/store-machine.ts';
 import { exportAsEtcdLog } from './etcd-log-export.ts';
 import { etcdLog, recordsIn } from './real-etcd-log.ts';
 
-const listener = new Proxy({}, { get: () => () => {} }) as never;
 const entry = (index: number, sequence: number, ...keys: string[]) => {
   const commands = keys.map((key) => commandCodec.encode({ put: { key: Buffer.from(key) } }));
   return { index, term: 2, data: entryCodec.encode({ session: 1n, sequence, commands }) };
@@ -26,7 +26,7 @@ void t.test(
     ]) {
       const machine = await StoreMachine.open({
         backend,
-        listener,
+        listener: noListener,
         clock: systemClock,
         log: silentLog,
         initialMembers: new Map(),

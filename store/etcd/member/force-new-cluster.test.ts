@@ -119,7 +119,7 @@ void t.test('recovery works even if the log already has uncommitted removals of 
   const term = found.log.lastTerm + 1;
   const hardState = { term, vote: '', commit: found.commit };
   const removals = entriesForNewCluster(found, term, 1n);
-  await appendToOfflineLog(join(dataDir, 'raft'), { nodeId, clusterId }, removals, hardState, silentLog);
+  await appendToOfflineLog(join(dataDir, 'raft'), { nodeId, clusterId }, { entries: removals, hardState }, silentLog);
   const before = await readSurvivor(dataDir, silentLog);
   t.strictSame([before.confState.voters.length, before.commitConfState.voters.length], [1, 3]);
   await forceNewCluster(dataDir, silentLog);

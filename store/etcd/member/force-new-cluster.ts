@@ -67,7 +67,7 @@ export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0):
     const commit = last?.index ?? offline.lastIndex;
     if (last !== undefined || offline.hardState.commit < commit) {
       const hardState = { term, vote: memberId, commit };
-      await appendToOfflineLog(raftDir, { nodeId: memberId, clusterId }, entries, hardState, log);
+      await appendToOfflineLog(raftDir, { nodeId: memberId, clusterId }, { entries, hardState }, log);
       const removed = [...survivor.members.keys()].filter((id) => id !== memberId);
       log.warn({ member: memberId, removed, index: commit, term }, 'this is now the only member of its cluster');
     }

@@ -11,6 +11,7 @@ import { holdsMember } from './survivor.ts';
 
 export type { EtcdMemberOptions } from '../options/member-options.ts';
 export type { EtcdMember } from './etcd-member.ts';
+export { bumpRevision } from './bump-revision.ts';
 export { forceNewCluster } from './force-new-cluster.ts';
 export { bestSurvivor, holdsMember, lacksMemberData, readSurvivor, removalText } from './survivor.ts';
 export type { Survivor } from './survivor.ts';

@@ -36,7 +36,8 @@ import { JoinTracker } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
-import { type MachineListener, StoreMachine } from '../state-machine/store-machine.ts';
+import type { MachineListener } from '../state-machine/machine-listener.ts';
+import { StoreMachine } from '../state-machine/store-machine.ts';
 import { failOnClusterIdMismatch } from '../peers/strangers.ts';
 import { WatchHub } from '../driver/watch-hub.ts';
 

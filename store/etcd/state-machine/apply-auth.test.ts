@@ -5,7 +5,8 @@ import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyBytes } from '../../mvcc/key-name.ts';
 import { type LooseCommand, commandCodec, entryCodec } from './command.ts';
 import { toGrpcError } from './errors.ts';
-import { type MachineListener, type Outcome, StoreMachine } from './store-machine.ts';
+import { type MachineListener, type Outcome, noListener } from './machine-listener.ts';
+import { StoreMachine } from './store-machine.ts';
 import type { AuthEvent } from './apply-context.ts';
 import { authHash } from './auth-records.ts';
 
@@ -19,15 +20,8 @@ async function open(backend = new MemoryBackend()) {
   const outcomes: Outcome[] = [];
   const events: AuthEvent[] = [];
   const listener: MachineListener = {
+    ...noListener,
     applied: (_session, _entry, list) => void outcomes.push(...list),
-    repeated() {},
-    batchDone() {},
-    leaseStarted() {},
-    leaseEnded() {},
-    restored() {},
-    membersChanged() {},
-    durable() {},
-    failed() {},
     auth: (event) => void events.push(event),
   };
   const machine = await StoreMachine.open({

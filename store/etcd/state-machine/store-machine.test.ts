@@ -9,7 +9,7 @@ import { keyBytes, keyName } from '../../mvcc/key-name.ts';
 import { commandCodec, entryCodec } from './command.ts';
 import type { LooseCommand } from './command.ts';
 import { StoreMachine } from './store-machine.ts';
-import type { MachineListener, Outcome } from './store-machine.ts';
+import { type MachineListener, type Outcome, noListener } from './machine-listener.ts';
 
 const b = keyBytes;
 const zero = new Uint8Array(1);
@@ -17,15 +17,8 @@ const zero = new Uint8Array(1);
 async function open(backend = new MemoryBackend()) {
   const outcomes: Outcome[] = [];
   const listener: MachineListener = {
+    ...noListener,
     applied: (_session, _entry, list) => void outcomes.push(...list),
-    repeated() {},
-    batchDone() {},
-    leaseStarted() {},
-    leaseEnded() {},
-    restored() {},
-    membersChanged() {},
-    durable() {},
-    failed() {},
   };
   const initialMembers = new Map([['00000000000000a1', { name: 'a', peerUrls: ['http://x'], clientUrls: [] }]]);
   const machine = await StoreMachine.open({ backend, listener, clock: systemClock, log: silentLog, initialMembers });

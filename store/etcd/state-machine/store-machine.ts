@@ -2,18 +2,18 @@ import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Log } from '../../../base/log.ts';
-import type { ConfChange, ConfState, SnapshotMeta } from '../../../raft/core/types.ts';
+import type { ConfChange, SnapshotMeta } from '../../../raft/core/types.ts';
 import type { AppliedEntry, StateMachine } from '../../../raft/runtime/types.ts';
 import type { Backend, BackendEntry, BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { decodeImage, encodeImage } from '../../backend/image.ts';
 import { WriteBehind } from '../../backend/write-behind.ts';
-import type { Lease, StoreSink, TxnResult } from '../../mvcc/types.ts';
+import type { StoreSink, TxnResult } from '../../mvcc/types.ts';
 import { alarmKind } from './alarms.ts';
 import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply-context.ts';
-import type { AuthEvent } from './apply-context.ts';
+import type { MachineListener, Outcome } from './machine-listener.ts';
 import { authRecord } from './auth-records.ts';
-import { commandCodec, entryCodec, type EntryIdentity } from './command.ts';
+import { commandCodec, entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { applyChange, changeFault, fromConfChange } from './member-change.ts';
 import type { ProposedChange } from './member-change.ts';
@@ -35,30 +35,6 @@ import { OperationCounts } from './operation-counts.ts';
 import { closingAfter, continuing, imageAsOf } from './state-image.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { loadState, type StoreState } from './store-state.ts';
-
-/** the outcome of one command */
-export type Outcome = { readonly result: object } | { readonly error: unknown };
-
-/** Is notified of applied entries, in log order. */
-export interface MachineListener {
-  /** an entry of `session` was applied, with an outcome for each command */
-  applied(session: bigint, entry: EntryIdentity, outcomes: readonly Outcome[]): void;
-  /** a duplicate of an already applied entry of `session` was skipped */
-  repeated(session: bigint, entry: EntryIdentity): void;
-  /** a batch of entries is applied, so new revisions are readable */
-  batchDone(): void;
-  leaseStarted(lease: Lease): void;
-  leaseEnded(id: bigint): void;
-  /** the members have changed: `change` was applied, or a member published its name and URLs */
-  membersChanged(change?: ProposedChange): void;
-  /** tokens were issued or revoked */
-  auth?(event: AuthEvent): void;
-  /** a snapshot has replaced the state */
-  restored(): void;
-  durable(index: number): void;
-  /** the backend failed, so nothing can become durable */
-  failed(error: Error): void;
-}
 
 export interface StoreMachineOptions extends Pick<EtcdMemberOptions, 'maxLearners' | 'slowApplyMs' | 'storeSyncMs'> {
   readonly backend: Backend;
@@ -150,6 +126,8 @@ export class StoreMachine implements StateMachine {
     for (const { key } of early) machine.#writer.stage({ key, value: undefined });
     if (state.members.size === 0) {
       for (const [id, member] of options.initialMembers) {
+        // `bumpRevision` may have applied removals to a store that had not saved its initial members yet
+        if (state.removed.has(id)) continue;
         state.members.set(id, member);
         machine.#stageMember(id);
       }
@@ -223,7 +201,7 @@ export class StoreMachine implements StateMachine {
     return changeFault(this.#state, change, this.#maxLearners) === undefined;
   }
 
-  applyConfChange(index: number, confChange: ConfChange, _confState: ConfState): void {
+  applyConfChange(index: number, confChange: ConfChange): void {
     const { state } = this;
     if (index <= state.appliedIndex) return;
     const change = fromConfChange(confChange);
