@@ -5,7 +5,10 @@ import { Session } from './session.ts';
 import type { Identity } from './transcript.ts';
 import { WireClient } from './wire-client.ts';
 
-/** The number of writes before the first case, so that a small number in a request is never mistaken for a revision. */
+/**
+ * The number of writes before the first case. Transcripts show recent revisions as offsets; after these writes, a
+ * literal such as `revision: 1` is old enough to appear unchanged.
+ */
 const revisionsBefore = 100;
 const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 const unknownIdentity: Identity = { clusterId: 0n, memberId: 0n };

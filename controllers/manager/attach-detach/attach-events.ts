@@ -14,7 +14,7 @@ export const volumeOf = ({ spec }: VolumeAttachment): string => spec.source.pers
 export interface AttachState {
   readonly wanted: ReadonlyMap<string, WantedAttachment>;
   readonly attachmentNamed: (name: string) => VolumeAttachment | undefined;
-  /** for each attachment that has to wait, the one that has its ReadWriteOnce volume */
+  /** maps a waiting attachment to the attachment that holds the same ReadWriteOnce volume on another node */
   readonly holders: ReadonlyMap<string, VolumeAttachment>;
 }
 

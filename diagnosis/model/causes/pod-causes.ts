@@ -26,10 +26,7 @@ import { mountCause, podClaimCause } from './volume-causes.ts';
 
 /** Once one container of a Job's pod has exited, the others usually exit within this time. */
 const sidecarMsMax = 30_000;
-/**
- * This long after its failure, a pod counts as replaced. That hides no ongoing problem: if its replacements failed too,
- * they would be reported instead.
- */
+/** A failed pod counts as replaced after this time. If its replacements also fail, we report those. */
 const replacedMsMin = 600_000;
 
 /** Rules that match the `reason: message` of a pod that the kubelet has terminated or rejected. */

@@ -31,7 +31,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['sandbox 1'],
   ],
   [
-    'two ready sandboxes also count as lost, and both are stopped',
+    'if a pod has two ready sandboxes, both are stopped',
     {},
     observed([found('c', exited, { sandboxId: 's1' })], [sandbox('s1', 1), sandbox('s0')]),
     ['stop-sandbox s1', 'stop-sandbox s0'],

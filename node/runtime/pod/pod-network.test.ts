@@ -143,7 +143,7 @@ void t.test('a new pod answers at once, even if it reuses the address of an earl
 });
 
 void t.test(
-  'pods get their node’s route for a loopback range, but their localhost stays unreachable from outside',
+  'a pod reaches its node’s loopback range, but the pod’s localhost is unreachable from outside',
   { skip },
   async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
