@@ -43,6 +43,7 @@ export class Http1Requests {
   readonly #intake: Intake;
   readonly #options: Http1Options;
   readonly #arrivals = new WeakMap<IncomingMessage, IncomingRequest>();
+  #batch: (() => void)[] | undefined;
 
   constructor(intake: Intake, options: Http1Options) {
     this.#intake = intake;
@@ -138,7 +139,27 @@ export class Http1Requests {
 
   #answer(request: FastifyRequest, reply: FastifyReply): void {
     reply.hijack();
-    this.#intake.answer(this.#arrivalOf(request, reply), Buffer.isBuffer(request.body) ? request.body : undefined);
+    const arrival = this.#arrivalOf(request, reply);
+    const body = Buffer.isBuffer(request.body) ? request.body : undefined;
+    this.#runBatched(() => this.#intake.answer(arrival, body));
+  }
+
+  /**
+   * Starts the first request of an event loop turn at once, and the others together at the end of the turn. Requests
+   * that start together pass through each handler back to back, as those of an HTTP/2 connection do, which is faster.
+   */
+  #runBatched(start: () => void): void {
+    if (this.#batch !== undefined) {
+      this.#batch.push(start);
+      return;
+    }
+    const batch: (() => void)[] = [];
+    this.#batch = batch;
+    setImmediate(() => {
+      this.#batch = undefined;
+      for (const startNext of batch) startNext();
+    });
+    start();
   }
 
   #refuse(request: FastifyRequest, reply: FastifyReply, error: unknown): void {
