@@ -132,7 +132,7 @@ tls:
 otlp:
   # Its URL, such as http://127.0.0.1:4318. If it is empty, OTEL_EXPORTER_OTLP_ENDPOINT in the environment counts.
   endpoint: ''
-  # Headers of the requests, such as ["api-key=secret"].
+  # Headers of the requests, such as ["api-key=secret"]. In a value, write a comma before `name=` as %2C.
   headers: []
   # Which logs.
   logs: [containers, components, events, audit]

@@ -82,3 +82,45 @@ void t.test('the default audit policy records each way of reading a Secret, and 
   }
   await sink.close();
 });
+
+void t.test('a comma in otlp.headers belongs to the value, unless another header follows it', (t) => {
+  const yaml = 'otlp: {endpoint: "http://a", headers: ["fields=pod, node,app", "a=1, b=2,", "c=3%2Cd=4"]}';
+  t.strictSame(settingsOf(yaml, {})?.headers, { fields: 'pod, node,app', a: '1', b: '2', c: '3,d=4' });
+  t.end();
+});
+
+void t.test('the scheme of an endpoint may be in upper case', (t) => {
+  t.equal(settingsOf('otlp: {endpoint: "HTTPS://a/In"}', {})?.url, 'https://a/In/v1/logs');
+  t.end();
+});
+
+function messagesOf(yaml: string, environment: Record<string, string> = {}): string {
+  try {
+    return String(settingsOf(yaml, environment)?.notes);
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+void t.test('a message names the variable that has the invalid value', (t) => {
+  for (const setting of ['PROTOCOL', 'TIMEOUT', 'COMPRESSION', 'HEADERS', 'CERTIFICATE']) {
+    for (const name of [`OTEL_EXPORTER_OTLP_${setting}`, `OTEL_EXPORTER_OTLP_LOGS_${setting}`])
+      t.equal(/^\w+/.exec(messagesOf(own, { [name]: 'wrong' }))?.[0], name);
+  }
+  t.end();
+});
+
+void t.test('messages about invalid settings show no passwords or headers', (t) => {
+  for (const password of ['hunter2', 'hunter2/x', '//hunter2', 'x@hunter2', 'x:hunter2#']) {
+    const url = `htp://me:${password}@a:1`;
+    const hidden = /htp:\/\/me:\(hidden\)@a:1/;
+    t.match(messagesOf('', { OTEL_EXPORTER_OTLP_ENDPOINT: url }), hidden);
+    t.match(messagesOf(`otlp: {endpoint: "${url}"}`), hidden);
+    t.match(messagesOf(`store: {endpoints: ["${url}"]}`), hidden);
+  }
+  t.equal(
+    messagesOf('otlp: {headers: ["Authorization: Bearer hunter2"]}'),
+    'c:1: otlp.headers must be a list of headers such as "api-key=secret"',
+  );
+  t.end();
+});

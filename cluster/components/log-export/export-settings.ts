@@ -6,6 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import type { Encoding } from './encode-logs.ts';
 import type { Attributes } from './log-record.ts';
+import { shownUrl } from '../../state/config/shown-url.ts';
 
 export type LogKind = 'containers' | 'components' | 'events' | 'audit';
 
@@ -41,14 +42,17 @@ function isHeader([name, value]: Pair): boolean {
   }
 }
 
-/** Reads `key=value,key=value` with percent-encoded values. Adds a note if it leaves out an entry of `source`. */
+/** In `otlp.headers`, a comma ends a value only if `name=` or nothing follows it. */
+const headerSeparator = /,(?=\s*(?:[\w.-]+\s*=|$))/;
+
+/** Reads `key=value` items with percent-encoded values. Adds a note if it leaves out an entry of `source`. */
 function pairsIn(
   source: string,
-  text: string | undefined,
+  items: readonly string[] | undefined,
   notes: string[],
   isValid: (pair: Pair) => boolean = () => true,
 ): Record<string, string> {
-  const entries = (text ?? '').split(',').filter((entry) => entry.trim() !== '');
+  const entries = (items ?? []).filter((entry) => entry.trim() !== '');
   const pairs = entries
     .flatMap((pair) => {
       const at = pair.indexOf('=');
@@ -59,14 +63,9 @@ function pairsIn(
   return Object.fromEntries(pairs);
 }
 
-/**
- * Reads an OTEL_EXPORTER_OTLP_* setting: the variable for logs, or else the general one. Empty variables count as not
- * set.
- */
-const settingIn =
-  (environment: Environment) =>
-  (name: string): string | undefined =>
-    environment[`OTEL_EXPORTER_OTLP_LOGS_${name}`] || environment[`OTEL_EXPORTER_OTLP_${name}`] || undefined;
+/** Returns the name of the variable that applies: the one for logs if it is not empty, or else the general one. */
+const variableOf = (setting: string, environment: Environment): string =>
+  `OTEL_EXPORTER_OTLP_${environment[`OTEL_EXPORTER_OTLP_LOGS_${setting}`] ? 'LOGS_' : ''}${setting}`;
 
 const isDisabled = (environment: Environment): boolean =>
   environment['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || environment['OTEL_LOGS_EXPORTER'] === 'none';
@@ -81,57 +80,60 @@ function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): s
   return own || (ofAll && `${ofAll.replace(/(\/v1\/logs)?\/*$/, '')}/v1/logs`) || undefined;
 }
 
-/** Hides the URL's password, for messages and logs. */
-export const shownUrl = (url: string): string => url.replace(/^((?:\w+:\/\/)?[^/:]*:)[^/]*@/, '$1(hidden)@');
-
 /**
  * Returns where the cluster sends its logs. cluster.yaml and flags override the environment.
  * Undefined if no collector is configured. Throws an Error that names an invalid variable.
  */
 export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Environment): ExportSettings | undefined {
   if (otlp.endpoint === '' && isDisabled(environment)) return undefined;
-  const url = urlOf(otlp, environment);
+  const url = urlOf(otlp, environment)?.replace(/^https?:/i, (scheme) => scheme.toLowerCase());
   if (url === undefined) return undefined;
   if (!/^https?:\/\//.test(url) || !URL.canParse(url))
     throw new Error(`the OTLP endpoint ${shownUrl(url)} is not a URL`);
-  const setting = settingIn(environment);
+  const variable = (name: string): string => variableOf(name, environment);
+  const setting = (name: string): string | undefined => environment[variable(name)] || undefined;
   const protocol = setting('PROTOCOL') ?? 'http/protobuf';
   const encoding = encodings[protocol];
   if (encoding === undefined) {
-    throw new Error(`OTEL_EXPORTER_OTLP_PROTOCOL is ${protocol}, but must be http/protobuf or http/json`);
+    throw new Error(`${variable('PROTOCOL')} is ${protocol}, but must be http/protobuf or http/json`);
   }
   const timeoutMs = Number(setting('TIMEOUT') ?? timeoutMsDefault);
-  if (!(timeoutMs > 0))
-    throw new Error(`OTEL_EXPORTER_OTLP_TIMEOUT is ${setting('TIMEOUT')}, but must be in milliseconds`);
+  if (!(timeoutMs > 0)) throw new Error(`${variable('TIMEOUT')} is ${setting('TIMEOUT')}, but must be in milliseconds`);
   const notes: string[] = [];
   const compression = setting('COMPRESSION') ?? 'gzip';
   if (compression !== 'gzip' && compression !== 'none')
-    notes.push(`OTEL_EXPORTER_OTLP_COMPRESSION must be gzip or none, not ${compression}; logs are sent with gzip`);
+    notes.push(`${variable('COMPRESSION')} must be gzip or none, not ${compression}; logs are sent with gzip`);
   return {
     url,
     kinds: otlp.logs as readonly LogKind[],
     headers: {
-      ...pairsIn('OTEL_EXPORTER_OTLP_HEADERS', setting('HEADERS'), notes, isHeader),
-      ...pairsIn('otlp.headers', otlp.headers.join(','), notes, isHeader),
+      ...pairsIn(variable('HEADERS'), setting('HEADERS')?.split(','), notes, isHeader),
+      ...pairsIn(
+        'otlp.headers',
+        otlp.headers.flatMap((item) => item.split(headerSeparator)),
+        notes,
+        isHeader,
+      ),
     },
     encoding,
     isGzipped: compression !== 'none',
     timeoutMs,
-    attributes: pairsIn('OTEL_RESOURCE_ATTRIBUTES', environment['OTEL_RESOURCE_ATTRIBUTES'], notes),
-    tls: tlsOf(setting),
+    attributes: pairsIn('OTEL_RESOURCE_ATTRIBUTES', environment['OTEL_RESOURCE_ATTRIBUTES']?.split(','), notes),
+    tls: tlsOf(environment),
     notes,
   };
 }
 
-function tlsOf(setting: (name: string) => string | undefined): ExportSettings['tls'] {
+function tlsOf(environment: Environment): ExportSettings['tls'] {
   const names = { ca: 'CERTIFICATE', cert: 'CLIENT_CERTIFICATE', key: 'CLIENT_KEY' };
   const files = Object.entries(names).flatMap(([part, name]) => {
-    const file = setting(name);
-    if (file === undefined) return [];
+    const variable = variableOf(name, environment);
+    const file = environment[variable];
+    if (!file) return [];
     try {
       return [[part, readFileSync(file, 'utf8')] as const];
     } catch (error) {
-      throw new Error(`OTEL_EXPORTER_OTLP_${name}: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${variable}: ${messageOf(error)}`, { cause: error });
     }
   });
   return Object.fromEntries(files);

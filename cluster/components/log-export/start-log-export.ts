@@ -6,7 +6,8 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
-import { exportSettingsOf, shownUrl } from './export-settings.ts';
+import { shownUrl } from '../../state/config/shown-url.ts';
+import { exportSettingsOf } from './export-settings.ts';
 
 const restartMs = 10_000;
 const stopMs = 3000;

@@ -6,11 +6,14 @@ import { flagMap } from './component-flags.ts';
 import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';
 import type { Rule } from './rule.ts';
+import { shownUrl } from './shown-url.ts';
 
 /** The keys of cluster.yaml, each with a rule. A rule parses the key's value, or says why it is invalid. */
 
-const show = (value: string | readonly string[]): string =>
-  typeof value === 'string' && /^[-+.\d]+$/.test(value) ? value : JSON.stringify(value);
+function show(value: string | readonly string[]): string {
+  if (typeof value !== 'string') return JSON.stringify(value.map(shownUrl));
+  return /^[-+.\d]+$/.test(value) ? value : JSON.stringify(shownUrl(value));
+}
 
 /** Returns undefined if the value is not an integer. */
 function wholeNumber(value: string | readonly string[]): number | undefined {
@@ -90,14 +93,14 @@ export function duration(fallbackMs: number, minMs: number, maxMs: number): Rule
   };
 }
 
-export function textList(pattern: RegExp, what: string): Rule<readonly string[]> {
+export function textList(pattern: RegExp, what: string, { isSecret = false } = {}): Rule<readonly string[]> {
   return {
     fallback: [],
     read(value) {
       const items = typeof value === 'string' ? [value] : value;
       return items.every((item) => pattern.test(item))
         ? { value: items }
-        : { problem: `must be a list of ${what}, not ${show(value)}` };
+        : { problem: `must be a list of ${what}${isSecret ? '' : `, not ${show(value)}`}` };
     },
   };
 }
@@ -273,7 +276,7 @@ export const configSchema = {
   otlp: {
     // if empty, the OTEL_EXPORTER_OTLP_* variables give the endpoint; without them, nothing is exported
     endpoint: text('', /^(https?:\/\/[^\s/]\S*)?$/i, 'a URL such as http://127.0.0.1:4318'),
-    headers: textList(/^[^=\s]+=/, 'headers such as "api-key=secret"'),
+    headers: textList(/^[^=\s]+=/, 'headers such as "api-key=secret"', { isSecret: true }),
     logs: words(exportedLogs, exportedLogs),
     // if empty, the built-in policy applies
     auditPolicy: optionalFile,

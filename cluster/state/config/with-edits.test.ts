@@ -98,3 +98,12 @@ void t.test('invalid node groups, invalid flags and config files of other tools 
   for (const [source, message] of refused) t.throws(() => parseClusterConfig(source, 'c'), { message }, source);
   t.end();
 });
+
+void t.test('keptFromFlags hides the passwords of URLs', (t) => {
+  const { config, given } = described('otlp: {endpoint: "http://me:one@a"}');
+  const existing = withChoices(config, { otlpEndpoint: 'http://me:two@b' }, 'flags', true);
+  t.strictSame(keptFromFlags(existing, given, {}), [
+    '--otlp-endpoint http://me:(hidden)@b (the file has http://me:(hidden)@a)',
+  ]);
+  t.end();
+});

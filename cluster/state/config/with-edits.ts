@@ -4,6 +4,7 @@ import { changedKeys, valueAt, valuesOf, withValues } from './config-keys.ts';
 import type { KeyValues } from './config-keys.ts';
 import type { ClusterConfig } from './config-schema.ts';
 import type { Choices } from './with-choices.ts';
+import { shownUrl } from './shown-url.ts';
 
 /** The keys that a flag of `up` can override. */
 const choiceOf: Readonly<Record<string, keyof Choices>> = {
@@ -33,7 +34,7 @@ export function withEdits(existing: ClusterConfig, before: KeyValues | undefined
  * Skips flags that the current command also sets (`choices`).
  */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {
-  const text = (value: unknown): string => String(value).replace(/^embedded$/, 'simulated');
+  const text = (value: unknown): string => shownUrl(String(value)).replace(/^embedded$/, 'simulated');
   return changedKeys(valuesOf(config, Object.keys(given)), given).flatMap((key) => {
     const choice = choiceOf[key];
     if (choice === undefined || choices[choice] !== undefined || key === 'network.nodeCidr') return [];
