@@ -120,3 +120,8 @@ void t.test('huge or malicious files are refused with a short message', (t) => {
   t.throws(() => loadDescription('/dev/zero'), { message: /^\/dev\/zero: the file has more than 1 MiB$/ });
   t.end();
 });
+
+void t.test('a file with only `---` and comments has the defaults', (t) => {
+  t.strictSame(parseClusterConfig('---\n# replicas: 5\n', 'c'), parseClusterConfig('', 'c'));
+  t.end();
+});

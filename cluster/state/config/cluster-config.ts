@@ -130,7 +130,7 @@ export function parseClusterConfig(source: string, path: string, given: string[]
   const reading: Reading = { path, lines, targets: new Map(), given, values: 0 };
   const document = documentOf(source, reading);
   resolve(document, reading);
-  const root = document.contents;
+  const root = isScalar(document.contents) && document.contents.value === null ? null : document.contents;
   if (root !== null && !isMap(root)) refuse(reading, root, 'expected keys with values, such as "replicas: 3"');
   if (root?.has('apiVersion')) {
     const top = root.items.filter(
