@@ -54,3 +54,20 @@ void t.test(
     }
   },
 );
+
+void t.test('no name in tls.extraNames breaks the next check of the certificates', async (t) => {
+  const names = [
+    'k8s.example.com:6443',
+    '10.0.0.1:6443',
+    '10.0.0.256',
+    '*.example.com',
+    '.a.b',
+    'A.b.',
+    'FD00::1',
+    'fd00::',
+  ];
+  const yaml = JSON.stringify({ replicas: 1, nodes: { count: 0 }, tls: { extraNames: names } });
+  const layout = layoutOf({ ...parseClusterConfig(yaml, 'c'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  t.strictSame(await ensurePki(layout, false), []);
+});

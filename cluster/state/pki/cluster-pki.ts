@@ -1,5 +1,6 @@
 import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { throwIfFault } from '../../../base/system/finding.ts';
@@ -112,7 +113,7 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
   const life = Math.min(to - from, days * dayMs);
   const left = to - machineTimeMs(systemClock);
   const missing = (subject.names ?? []).some((name) =>
-    /^[\d.]+$|:/.test(name) ? certificate.checkIP(name) === undefined : certificate.checkHost(name) === undefined,
+    isIP(name) ? certificate.checkIP(name) === undefined : certificate.checkHost(name) === undefined,
   );
   return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
 }
