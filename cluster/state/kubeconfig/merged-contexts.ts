@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
-import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -10,7 +9,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { loadUsersCluster } from '../../../client/users-kubeconfig.ts';
 import type { Layout } from '../layout/layout.ts';
 import { homePath } from '../config/home-path.ts';
-import { kubeconfigFor, writeKubeconfig } from '../pki/kubeconfig-file.ts';
+import { adminEntry, writeKubeconfig } from '../pki/kubeconfig-file.ts';
 import {
   KubeconfigLockedError,
   changeKubeconfig,
@@ -19,7 +18,6 @@ import {
   readKubeconfig,
 } from './kubeconfig-place.ts';
 import { KubeconfigMergeError, mergeEntry, removeEntry, renewEntry, takenBy } from './merge-entries.ts';
-import type { KubeconfigEntry } from './merge-entries.ts';
 
 /** A user's kubeconfig file into which the cluster was merged, and the name of the cluster's context in that file. */
 interface MergedContext {
@@ -33,24 +31,6 @@ const lockPauseMs = 100;
 function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
   // `mergedFile` lists these contexts. If it is damaged, it counts as empty, and they are neither renewed nor removed
   return (maybeReadJson(mergedFile) ?? []) as MergedContext[];
-}
-
-interface OwnKubeconfig {
-  readonly clusters: readonly [{ cluster: { server: string; 'certificate-authority-data': string } }];
-  readonly users: readonly [{ user: { 'client-certificate-data': string; 'client-key-data': string } }];
-}
-
-function entryOf(layout: Layout, name: string): KubeconfigEntry {
-  const own = readYamlFile(kubeconfigFor(layout, 'admin')) as OwnKubeconfig;
-  const { cluster } = own.clusters[0];
-  const { user } = own.users[0];
-  return {
-    name,
-    server: cluster.server,
-    authority: cluster['certificate-authority-data'],
-    certificate: user['client-certificate-data'],
-    key: user['client-key-data'],
-  };
 }
 
 async function changeWhenUnlocked(file: string, change: (source: string) => string): Promise<boolean> {
@@ -79,7 +59,7 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   if (!/^[^\p{Cc}\p{Zl}\p{Zp}\p{Noncharacter_Code_Point}\ufeff]+$/u.test(name)) {
     throw new UserError('--context needs a name of printable characters');
   }
-  const entry = entryOf(layout, name);
+  const entry = adminEntry(layout, name);
   // `kuorum up` suggests pointing $KUBECONFIG at the cluster's own kubeconfig, but we must not merge into that file
   const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
@@ -126,7 +106,7 @@ export function renewKubeconfigs(layout: Layout): void {
 function renewMerged(layout: Layout): void {
   for (const { file, name } of mergedInto(layout)) {
     try {
-      if (existsSync(file)) changeKubeconfig(file, (source) => renewEntry(source, entryOf(layout, name)));
+      if (existsSync(file)) changeKubeconfig(file, (source) => renewEntry(source, adminEntry(layout, name)));
     } catch {
       continue;
     }
@@ -139,7 +119,7 @@ export async function removeMerged(layout: Layout): Promise<string[]> {
   for (const { file, name } of mergedInto(layout)) {
     if (!existsSync(file)) continue;
     try {
-      const { authority } = entryOf(layout, name);
+      const { authority } = adminEntry(layout, name);
       await changeWhenUnlocked(file, (source) => removeEntry(source, { name, authority }));
     } catch (error) {
       problems.push(`cannot remove the context ${name} from ${file}: ${messageOf(error)}`);

@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { systemClock } from '../../../base/clock.ts';
 import { layoutOf } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { ensurePki } from './cluster-pki.ts';
 import { readPair } from './pem-files.ts';
-import { writeKubeconfig } from './kubeconfig-file.ts';
+import { kubeconfigFor, writeKubeconfig } from './kubeconfig-file.ts';
 
 void t.test('certificates that are not yet valid are replaced, and the kubeconfig is updated', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
@@ -59,4 +59,21 @@ void t.test('a lost sa.pub is recreated from the private key sa.key', async (t) 
   rmSync(publicKey);
   await ensurePki(layout);
   t.strictSame([readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')], before);
+});
+
+void t.test('a renewal keeps the user’s namespace and contexts, but replaces invalid YAML', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const afterRenewal = async (text: string): Promise<unknown> => {
+    writeFileSync(layout.kubeconfig, text);
+    await ensurePki(layout, false, ['admin']);
+    writeKubeconfig(layout, false);
+    return parse(readFileSync(layout.kubeconfig, 'utf8'));
+  };
+  const fresh = () => parse(kubeconfigFor(layout, 'admin'));
+  const { contexts } = fresh();
+  contexts[0].context.namespace = 'shop';
+  contexts.push({ name: 'other', context: { cluster: 'other', user: 'jane' } });
+  t.strictSame(await afterRenewal(stringify({ ...fresh(), contexts })), { ...fresh(), contexts });
+  t.strictSame(await afterRenewal(`${stringify(fresh())}[`), fresh());
 });

@@ -2,6 +2,8 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { KubeconfigMergeError, renewEntry } from '../kubeconfig/merge-entries.ts';
+import type { KubeconfigEntry } from '../kubeconfig/merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from './pem-files.ts';
 
@@ -53,17 +55,32 @@ const textOf = ({ kubeconfig }: Layout): string => (existsSync(kubeconfig) ? rea
 export const hasWholeKubeconfig = (layout: Layout, text = textOf(layout)): boolean =>
   [/\buser"?: \S+\s/, /\bclient-key-data"?: \S+\s/].every((line) => line.test(text));
 
-/** Writes the cluster's kubeconfig. Keeps a valid existing one, as users may have edited its namespace or contexts. */
-export function writeKubeconfig(layout: Layout, isDurable = true): void {
-  const { kubeconfig, balancerUrl, pkiDir } = layout;
+/** Returns the cluster with the admin's credentials, as a kubeconfig entry called `name`. */
+export function adminEntry({ pkiDir, balancerUrl: server }: Layout, name: string): KubeconfigEntry {
   const authority = base64(readPkiFile(pkiDir, 'ca.crt'));
   const { cert, key } = readPair(pkiDir, 'admin');
-  const needed = [`server: ${balancerUrl}\n`, authority, base64(cert)];
-  const present = textOf(layout);
-  if (!hasWholeKubeconfig(layout, present) || !needed.every((part) => present.includes(part)))
-    writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });
-  // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
-  else if (present.includes(base64(key))) {
-    writeWholeSync(kubeconfig, present.replaceAll(base64(key), base64(clientKey(key))));
+  return { name, server, authority, certificate: base64(cert), key: base64(clientKey(key)) };
+}
+
+/** Returns the kubeconfig with the entry's client certificate, or '' if it is invalid YAML. */
+function withCertificate(text: string, entry: KubeconfigEntry): string {
+  try {
+    return text === '' || text.includes(entry.certificate) ? text : renewEntry(text, entry);
+  } catch (error) {
+    if (error instanceof KubeconfigMergeError) return '';
+    throw error;
   }
+}
+
+/** Writes the cluster's kubeconfig. In a valid existing one it updates only the credentials, to keep the user's edits. */
+export function writeKubeconfig(layout: Layout, isDurable = true): void {
+  const entry = adminEntry(layout, layout.config.name);
+  const present = textOf(layout);
+  // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
+  const pkcs8 = base64(readPkiFile(layout.pkiDir, 'admin.key'));
+  const updated = withCertificate(present, entry).replaceAll(pkcs8, entry.key);
+  const needed = [`server: ${entry.server}\n`, entry.authority, entry.certificate];
+  const isUsable = hasWholeKubeconfig(layout, present) && needed.every((part) => updated.includes(part));
+  const text = isUsable ? updated : kubeconfigFor(layout, 'admin');
+  if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
 }
