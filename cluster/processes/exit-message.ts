@@ -10,6 +10,8 @@ interface LogLine {
 }
 
 const errorLevel = 50;
+/** Matches the messages of errors that a component survives. */
+const survived = /trying again$|; (retrying|restarting it|keeping the previous|releasing the lease)/;
 const fullHeap =
   'it reached the heap limit of Node.js. To raise the limit, start it with NODE_OPTIONS=--max-old-space-size=8192 (in MiB)';
 
@@ -21,7 +23,7 @@ function summaryOf({ msg = '', error = '' }: LogLine): string {
 
 /**
  * Returns why a component exited, given the last lines of its log: a message that it printed for the user, a signal
- * that it received, or its last error that it did not retry. Undefined if the log shows no reason.
+ * that it received, or its last error that it did not survive. Undefined if the log shows no reason.
  */
 export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;
@@ -32,7 +34,7 @@ export function exitMessage(lines: readonly string[]): string | undefined {
     if (entry === undefined) continue;
     if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)
       return `another program sent it ${entry.signal}`;
-    if ((entry.level ?? 0) >= errorLevel && !entry.msg?.endsWith('trying again'))
+    if ((entry.level ?? 0) >= errorLevel && !survived.test(entry.msg ?? ''))
       return `${summaryOf(entry)}${entry.time === undefined ? '' : ` (${entry.time})`}`;
     isLast = false;
   }
