@@ -76,6 +76,7 @@ void t.test('authorization flags may list the default modes Node and RBAC again,
   const cases = [
     [{ 'authorization-mode': 'AlwaysAllow' }, 'Node RBAC AlwaysAllow'],
     [{ 'authorization-mode': 'Node,RBAC' }, 'Node RBAC'],
+    [{ 'authorization-mode': 'Node, RBAC' }, 'Node RBAC'],
     [{ 'authorization-mode': 'RBAC,AlwaysDeny' }, 'Node RBAC AlwaysDeny'],
     [{ 'authorization-mode': ['RBAC', 'Node'] }, 'RBAC Node'],
     [{ 'authorization-config': join(dataDir, 'authorizers.yaml') }, 'RBAC'],
@@ -104,4 +105,11 @@ void t.test('the check of an existing cluster’s flags reads their files, and r
   t.match(await check('authorization-config'), [/has no effect.*authorizers\[0\]\.webhook$/]);
   await t.rejects(check('service-account-key-file'), /a public key in PEM format is expected/);
   await t.rejects(check('kubelet-certificate-authority'), /a certificate in PEM format is expected/);
+});
+
+void t.test('the user is warned of API server flags that a cluster ignores', async (t) => {
+  const flags = { 'kube-apiserver': { 'tls-min-version': 'VersionTLS13', v: 4, 'event-ttl': '5m' } };
+  t.strictSame(await checkClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags }), [
+    'flags.kube-apiserver: these flags have no effect here, only with `kuorum apiserver`: --tls-min-version, --v',
+  ]);
 });

@@ -31,6 +31,16 @@ const reservedFlags: ReadonlySet<string> = new Set(
     'tls-cert-file tls-private-key-file cert-dir client-ca-file service-cluster-ip-range help version'
   ).split(' '),
 );
+/** Flags that only `kuorum apiserver` applies, because a replica has its own TLS settings and log. */
+const standaloneFlags = [
+  'tls-min-version',
+  'tls-cipher-suites',
+  'tls-sni-cert-key',
+  'v',
+  'log-level',
+  'logging-format',
+];
+
 const settable: Readonly<Record<string, ReadonlySet<string>>> = {
   'kube-controller-manager': new Set([
     'controllers',
@@ -51,7 +61,10 @@ const argsOf = (flags: Flags): string[] =>
  * the user lists them or passes `--authorization-config`.
  */
 function ownAuthorizers(flags: Flags = {}): string[] {
-  const given = [flags['authorization-mode'] ?? []].flat().join(',').split(',');
+  const given = [flags['authorization-mode'] ?? []]
+    .flat()
+    .join(',')
+    .split(/[,\s]+/);
   return 'authorization-config' in flags ? [] : ['Node', 'RBAC'].filter((mode) => !given.includes(mode));
 }
 
@@ -80,7 +93,11 @@ function apiserverFlagsOf(layout: Layout, options: ComponentOptions): ApiserverS
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const taken = Object.keys(flags).find((name) => reservedFlags.has(name));
   if (taken !== undefined) throw new UserError(`the cluster itself sets --${taken} of kube-apiserver`);
-  return readApiserverFlags([...ownFlags(layout, options), ...argsOf(flags)]);
+  const settings = readApiserverFlags([...ownFlags(layout, options), ...argsOf(flags)]);
+  const ignored = standaloneFlags.filter((name) => settings.given.has(name)).map((name) => `--${name}`);
+  if (ignored.length === 0) return settings;
+  const text = 'these flags have no effect here, only with `kuorum apiserver`';
+  return { ...settings, notices: [...settings.notices, { level: 'warn', fields: { flags: ignored }, text }] };
 }
 
 function apiserverOptions(

@@ -9,7 +9,8 @@ export type FlagMap = Readonly<Record<string, string | readonly string[]>>;
 export const flagMap: TreeRule<FlagMap> = {
   fallback: {},
   readTree(written) {
-    if (!isWrittenMap(written)) return { problem: 'must be a map of flags and their values, such as {v: 4}' };
+    if (!isWrittenMap(written))
+      return { problem: 'must be a map of flags and their values, such as {max-pods: 50} for the kubelet' };
     const value: Record<string, string | readonly string[]> = {};
     for (const [name, given] of Object.entries(written)) {
       if (!isStringOrStrings(given)) return { problem: `has a map for ${name}; write a string or a list of strings` };
