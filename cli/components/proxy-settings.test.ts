@@ -53,6 +53,8 @@ nodePortAddresses: null
     mode: undefined,
     ignored: ['bindAddress'],
   });
+  write('clientConnection: {kubeconfig: k}\nhostnameOverride: Rack-1\niptables: {masqueradeAll: true}');
+  t.hasStrict(settings({ config }), { nodeName: 'rack-1', masqueradesAll: true });
   write('mode: ipvs\nclientConnection: {kubeconfig: k}');
   t.throws(() => settings({ config }), /mode must be nftables or iptables, not "ipvs"/);
   write('');

@@ -78,18 +78,19 @@ function fromFile(path: string, nodeName: string): ProxySettings {
   }
   const { clientConnection, clusterCIDR, hostnameOverride, nodePortAddresses } = config;
   const mode = modeOf(`${path}: mode`, textOf(config['mode']));
-  const ofMode = config[mode ?? 'nftables'];
+  // the default mode is nftables here, but iptables in kube-proxy, so without a mode both sections count
+  const sections = mode === undefined ? [config['nftables'], config['iptables']] : [config[mode]];
   const kubeconfig = isObject(clientConnection) ? textOf(clientConnection['kubeconfig']) : '';
   if (kubeconfig === '') throw new UserError(`${path}: clientConnection.kubeconfig is missing`);
   const podCidrs = textOf(clusterCIDR).split(',').filter(Boolean);
   const addresses = Array.isArray(nodePortAddresses) ? nodePortAddresses.map(textOf) : [];
   return {
     kubeconfig,
-    nodeName: textOf(hostnameOverride) || nodeName,
+    nodeName: textOf(hostnameOverride).toLowerCase() || nodeName,
     podCidrs: checkRanges(`${path}: clusterCIDR`, podCidrs),
     nodePortAddresses: checkRanges(`${path}: nodePortAddresses`, addresses),
     mode,
-    masqueradesAll: isObject(ofMode) && ofMode['masqueradeAll'] === true,
+    masqueradesAll: sections.some((section) => isObject(section) && section['masqueradeAll'] === true),
     healthAddress: withPort(textOf(config['healthzBindAddress']) || '0.0.0.0', healthPort),
     metricsAddress: withPort(textOf(config['metricsBindAddress']) || '127.0.0.1', metricsPort),
     ignored: Object.keys(config).filter((field) => !used.has(field) && !isEmpty(config[field])),
