@@ -32,11 +32,12 @@ const openSslNames: Readonly<Record<string, string>> = {
  */
 export function ciphersOf(suites: readonly string[], flag = 'cipher-suites'): string | undefined {
   if (suites.length === 0) return undefined;
+  const ofTls13 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
   const names = suites.map((suite) => {
+    if (ofTls13.includes(suite)) return suite;
     const name = Object.hasOwn(openSslNames, suite) ? openSslNames[suite] : undefined;
     if (name === undefined) throw new UserError(`--${flag}: unexpected TLS cipher suite "${suite}"`);
     return name;
   });
-  const ofTls13 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
   return [...new Set([...ofTls13, ...names])].join(':');
 }

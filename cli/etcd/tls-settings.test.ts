@@ -3,6 +3,7 @@ import { silentLog } from '../../base/log.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { readSettings } from './read-settings.ts';
 import { tlsFrom } from './tls-settings.ts';
+import { ciphersOf } from './cipher-suites.ts';
 
 async function warningsOf(prefix: '' | 'peer-', args: readonly string[], scheme = 'http'): Promise<string[]> {
   const warnings: string[] = [];
@@ -34,4 +35,10 @@ void t.test('the log names an expired certificate, and flags that need a CA file
   t.match(await said('good', '--client-cert-auth'), /^without --trusted-ca-file, --client-cert-auth accepts only/);
   t.match(await said('good', '--client-cert-allowed-hostname=a'), /callers need no certificate/);
   t.equal(await said('good', '--client-cert-allowed-hostname=a', `--trusted-ca-file=${folder.path('ca.crt')}`), '');
+});
+
+void t.test('a list of cipher suites may name those of TLS 1.3, which are always enabled', (t) => {
+  const older = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
+  t.equal(ciphersOf(['TLS_AES_256_GCM_SHA384', older]), ciphersOf([older]));
+  t.end();
 });
