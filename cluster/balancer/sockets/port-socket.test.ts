@@ -1,3 +1,5 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import { createSocket } from 'node:dgram';
 import type { Socket as UdpSocket } from 'node:dgram';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -15,6 +17,7 @@ import { dial, dialThrough } from '../../../node/router/dial.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { PortRequests } from '../../../node/ports/port-requests.ts';
 import { servePorts } from './port-socket.ts';
+import { listenUdp } from './udp-port.ts';
 
 // the path of t.testdir() is too long for a socket on macOS
 const runDir = mkdtempSync(join(tmpdir(), 'kuorum-ports-'));
@@ -126,4 +129,20 @@ void t.test('the balancer forwards datagrams to a node, and routes each reply to
     ],
     'EADDRINUSE',
   );
+});
+
+void t.test('listenUdp closes its socket if the port is in use', async (t) => {
+  const other = createSocket('udp4');
+  t.teardown(() => void other.close());
+  await once(other.bind(0, '127.0.0.1'), 'listening');
+  let isClosed = false;
+  const follow = (message: unknown): void =>
+    void (message as { socket: UdpSocket }).socket.once('close', () => (isClosed = true));
+  subscribe('udp.socket', follow);
+  const opening = listenUdp({ host: '127.0.0.1', port: other.address().port }, () =>
+    Promise.reject(new Error('unused')),
+  );
+  unsubscribe('udp.socket', follow);
+  await t.rejects(opening, { code: 'EADDRINUSE' });
+  await eventually('the socket is closed', () => isClosed);
 });

@@ -65,7 +65,11 @@ export function listenUdp({ host, port }: Target, dial: () => Promise<Socket>): 
   const family = isIPv6(host) ? 6 : 4;
   const socket = createSocket({ type: `udp${family}`, lookup: (name, _options, done) => done(null, name, family) });
   return new Promise((resolve, reject) => {
-    socket.on('error', reject);
-    socket.bind({ port, address: host, exclusive: true }, () => resolve(relay(socket, dial)));
+    const close = (): void => void socket.close();
+    socket.on('error', reject).once('error', close);
+    socket.bind({ port, address: host, exclusive: true }, () => {
+      socket.off('error', close);
+      resolve(relay(socket, dial));
+    });
   });
 }
