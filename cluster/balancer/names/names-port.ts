@@ -6,6 +6,7 @@ import type { Socket, Server as TcpServer } from 'node:net';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -88,7 +89,12 @@ export async function serveNamesPort(
 ): Promise<{ stop(): Promise<void> }> {
   let loaded: Promise<NamedServices> | undefined;
   let port = 0;
-  const services = (): Promise<NamedServices> => (loaded ??= load(port));
+  const services = (): Promise<NamedServices> =>
+    (loaded ??= load(port).catch((error: unknown) => {
+      loaded = undefined;
+      log.warn({ error: messageOf(error) }, 'cannot serve Services by name; the next request tries again');
+      throw error;
+    }));
   const sockets = new Set<Socket>();
   const server = createServer({ requestTimeout: 0, maxHeaderSize: headerBytesMax }, (request, response) => {
     services().then(
@@ -103,6 +109,7 @@ export async function serveNamesPort(
     socket.once('close', () => sockets.delete(socket));
   });
   server.on('upgrade', (request, client: Socket, head: Buffer) => {
+    client.on('error', () => client.destroy());
     services().then(
       (names) => names.upgrade(request, client, head),
       () => client.destroy(),

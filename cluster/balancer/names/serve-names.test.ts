@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import { createServer as createTcpServer } from 'node:net';
+import { connect, createServer as createTcpServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -256,4 +256,28 @@ void t.test('if no API server answers, the error page says so instead of reporti
   t.equal((await ask(port, 'web.shop.localhost')).status, 404);
   await api.close();
   t.match(await ask(port, 'web.shop.localhost'), { status: 502, text: /Cannot read the Services of this cluster/ });
+});
+
+void t.test('the port outlives a client that resets while the handler loads, and retries a failed load', async (t) => {
+  const layout = { runDir: t.testdir(), config: { port: -1 } } as Layout; // -1 makes it listen on any free port
+  let loads = 0;
+  const names = await serveNamesPort(layout, silentLog, async () => {
+    if (++loads === 1) {
+      await once(first.resetAndDestroy(), 'close');
+      await once(send('not HTTP'), 'close'); // by now the server has seen the reset
+      first.emit('failed');
+    }
+    throw new Error('a certificate is missing');
+  });
+  t.teardown(() => names.stop());
+  function send(head: string): Socket {
+    const socket = connect(namesPortOf(layout)!, '127.0.0.1').resume();
+    socket.write(`${head}\r\n\r\n`);
+    return socket;
+  }
+  const upgrade = 'GET / HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket';
+  const first: Socket = send(upgrade);
+  await once(first, 'failed');
+  await once(send(upgrade), 'close');
+  t.equal(loads, 2);
 });

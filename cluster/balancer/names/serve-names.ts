@@ -72,7 +72,6 @@ export class NamedServices {
 
   /** Proxies WebSockets and other protocols that upgrade from HTTP. */
   async upgrade(request: IncomingMessage, client: Socket, head: Buffer): Promise<void> {
-    client.on('error', () => client.destroy());
     try {
       const route = await this.#routeOf(request);
       const upstream = await this.#connect(route);
