@@ -177,7 +177,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'bootstrap-kubeconfig',
     type: 'text',
-    text: 'kubeconfig for requesting a client certificate; used to create the --kubeconfig file if that is missing',
+    text: 'kubeconfig for requesting a client certificate; used if the --kubeconfig file is missing or its certificate has expired',
   },
   { name: 'cert-dir', type: 'text', text: 'directory for requested certificates (default pki in --root-dir)' },
   {

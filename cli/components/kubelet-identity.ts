@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -31,8 +31,8 @@ function configFrom(path: string): ClientConfig {
   }
 }
 
-/** Returns a kubeconfig with the server and CA of the bootstrap kubeconfig. `pem` is the path of the key pair file. */
-const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
+/** Returns a kubeconfig with the cluster of the bootstrap kubeconfig. `pem` is the path of the key pair file. */
+const kubeconfigText = ({ servers, ca, insecureSkipTlsVerify, tlsServerName }: ClientConfig, pem: string): string =>
   `${JSON.stringify(
     {
       apiVersion: 'v1',
@@ -42,6 +42,8 @@ const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
           name: 'default-cluster',
           cluster: {
             server: servers[0],
+            'insecure-skip-tls-verify': insecureSkipTlsVerify,
+            'tls-server-name': tlsServerName,
             ...(ca && { 'certificate-authority-data': Buffer.from(ca).toString('base64') }),
           },
         },
@@ -59,7 +61,7 @@ const pairIn = ({ cert, key }: ClientConfig): CertificatePair | undefined =>
 
 /**
  * Returns a kubelet's client.
- * If there is no certificate yet, requests one with the credentials of --bootstrap-kubeconfig.
+ * If there is no certificate yet, or it has expired, requests one with the credentials of --bootstrap-kubeconfig.
  */
 export async function kubeletClient(
   values: FlagValues,
@@ -69,17 +71,21 @@ export async function kubeletClient(
 ): Promise<{ readonly client: KubeClient; readonly parts: readonly Part[] }> {
   const path = values.text('kubeconfig');
   const bootstrap = values.optional('bootstrap-kubeconfig');
-  const needsBootstrap = bootstrap !== undefined && !existsSync(path);
   const stopsClient = (client: KubeClient): Part => ({ name: 'client', stop: () => client.close() });
-  if (!needsBootstrap && !rotateCertificates) {
+  const plainClient = () => {
     const client = createKubeClient(configFrom(path));
     return { client, parts: [stopsClient(client)] };
-  }
+  };
+  if (bootstrap === undefined && !rotateCertificates) return plainClient();
+  const isNew = !existsSync(path);
   const store = new CertificateStore(certificateFolder(values), 'kubelet-client');
   const need = { nodeName, use: 'client' } as const;
   const chance = systemRandom.next();
-  const initial = needsBootstrap ? undefined : pairIn(configFrom(path));
+  const initial = isNew ? undefined : pairIn(configFrom(path));
   const certificate = await RotatingCertificate.open({ store, need, initial, clock: systemClock, log, chance });
+  const hasExpired = initial !== undefined && certificate.pair === undefined;
+  const needsBootstrap = bootstrap !== undefined && (isNew || hasExpired);
+  if (!needsBootstrap && !rotateCertificates) return plainClient();
   if (needsBootstrap) {
     const config = configFrom(bootstrap);
     const client = createKubeClient(config);
@@ -88,7 +94,7 @@ export async function kubeletClient(
     } finally {
       await client.close();
     }
-    await writeWhole(path, kubeconfigText(config, store.currentPath));
+    await writeWhole(path, kubeconfigText(config, resolve(store.currentPath)));
   }
   const config = configFrom(path);
   let presented: ClientPem = { ca: config.ca, ...(certificate.pair ?? { cert: config.cert, key: config.key }) };
