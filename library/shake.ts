@@ -50,7 +50,8 @@ export async function shake(options: ShakeOptions): Promise<ShakeResult> {
       errors
         .join('')
         .trim()
-        .replace(/^kuorum: /, ''),
+        .replace(/^kuorum: /, '') ||
+        `kuorum shake ended without a result (${child.signalCode ?? `exit code ${child.exitCode}`})`,
     );
   } finally {
     signal?.removeEventListener('abort', stop);
