@@ -104,7 +104,7 @@ function tokenWebhookFrom(values: FlagValues): ApiServerOptions['tokenWebhook'] 
   };
 }
 
-/** Kubernetes refuses such an issuer. Earlier releases accepted it, and it works for tokens that it signs itself. */
+/** Warns if a JWT issuer is also a service account issuer. Kubernetes refuses that; earlier Kuorum releases did not. */
 function warnOfOwnIssuer(jwt: readonly JwtSettings[], values: FlagValues, flag: string, log: Log): void {
   for (const { issuer } of jwt.filter((each) => values.list('service-account-issuer').includes(each.issuer))) {
     const text = 'this issuer is also a --service-account-issuer, so it may accept revoked service account tokens';

@@ -14,13 +14,13 @@ const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBal
     '',
     { ...endpoint, OTEL_EXPORTER_OTLP_HEADERS: 'a=b,api-key: secret' },
     true,
-    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value, and is left out$/,
+    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value; that entry is ignored$/,
   ],
   'a header with a colon and a padded value': [
     '',
     { ...endpoint, OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Basic YQ==' },
     true,
-    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value, and is left out$/,
+    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value; that entry is ignored$/,
   ],
   'a header with a newline': ['otlp: {endpoint: "http://a", headers: [a=b%0A]}', {}, true, /otlp.headers has an entry/],
   'a password': [

@@ -26,7 +26,7 @@ export function checkClock({ stateFile }: Layout, nowMs = systemClock.nowMs()): 
   return fault('clock', text, 'Set the clock: timedatectl set-ntp true');
 }
 
-/** The cure for a certificate that is no CA. A worker cannot sign one, and needs its admin certificate to start. */
+/** Returns how to replace a leaf certificate. A worker cannot sign one, and needs its admin certificate to start. */
 const renewalOf = ({ replicas }: Layout): string =>
   replicas.length > 0
     ? 'kuorum up'

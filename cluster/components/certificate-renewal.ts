@@ -9,7 +9,7 @@ import { certificateCheckMs, dueCertificates, ensurePki } from '../state/pki/clu
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** Other commands leave work for this task, such as a kubeconfig that was locked. So it also runs this often. */
+/** The renewal runs this often even if no certificate is due, for example to update a kubeconfig that was locked. */
 const pauseMsMax = 3_600_000;
 
 const dueIn = (layout: Layout): string[] => dueCertificates(layout, layout, true);

@@ -1,6 +1,6 @@
 /**
  * The OTEL_ variables that configure the export of logs. The balancer and the replicas must agree on them, so a running
- * cluster keeps those that it started with, also when a command in another shell restarts a component.
+ * cluster keeps those that it started with, even when a command in another shell restarts a component.
  */
 import { join, resolve } from 'node:path';
 import { maybeReadJson } from '../../base/files/read-json.ts';

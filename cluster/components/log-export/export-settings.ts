@@ -31,7 +31,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const timeoutMsDefault = 10_000;
 const encodings = lookupTable<Encoding>({ 'http/protobuf': 'protobuf', 'http/json': 'json' });
 
-/** A request with an invalid header is never sent, and its error quotes the header. */
+/** True for a valid HTTP header. An invalid one would fail every request, with an error that may quote a secret. */
 function isHeader([name, value]: Pair): boolean {
   try {
     validateHeaderName(name);
@@ -59,7 +59,7 @@ function pairsIn(
       return at < 1 ? [] : [[pair.slice(0, at).trim(), percentDecoded(pair.slice(at + 1).trim())] as const];
     })
     .filter(isValid);
-  if (pairs.length < entries.length) notes.push(`${source} has an entry that is not name=value, and is left out`);
+  if (pairs.length < entries.length) notes.push(`${source} has an entry that is not name=value; that entry is ignored`);
   return Object.fromEntries(pairs);
 }
 
@@ -98,7 +98,10 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
     throw new Error(`${variable('PROTOCOL')} is ${protocol}, but must be http/protobuf or http/json`);
   }
   const timeoutMs = Number(setting('TIMEOUT') ?? timeoutMsDefault);
-  if (!(timeoutMs > 0)) throw new Error(`${variable('TIMEOUT')} is ${setting('TIMEOUT')}, but must be in milliseconds`);
+  if (!(timeoutMs > 0))
+    throw new Error(
+      `${variable('TIMEOUT')} is ${setting('TIMEOUT')}, but must be a positive number of milliseconds, such as 10000`,
+    );
   const notes: string[] = [];
   const compression = setting('COMPRESSION') ?? 'gzip';
   if (compression !== 'gzip' && compression !== 'none')

@@ -44,7 +44,7 @@ export function checkAsComponent(key: keyof NetworkRanges, check: () => unknown)
   }
 }
 
-/** A single node gets a range that is too small to divide as it is written, and its Node and routes need a prefix. */
+/** If a range is too small to divide, the only node gets it unchanged. So it must start at its network address. */
 function checkUndivided(cidr: string): void {
   const [block] = blocksOf(cidr);
   if (block === undefined || block.bits < nodeBits[block.family]) return;

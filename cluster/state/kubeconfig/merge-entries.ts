@@ -24,7 +24,7 @@ export const userOf = (name: string): string => `${name}-admin`;
 
 const ownKeys = ['apiVersion', 'kind', 'clusters', 'users', 'contexts', 'current-context', 'preferences', 'extensions'];
 
-/** Returns a key that gives away another kind of file, which must not get the admin's private key. */
+/** Returns a YAML key showing that the file is not a kubeconfig. Such a file must not get the admin's credentials. */
 function foreignKeyOf(top: YAMLMap): string | undefined {
   if (!isEmpty(top.get('apiVersion', true)) && top.get('apiVersion') !== 'v1') return 'apiVersion';
   if (['kind', 'clusters', 'contexts'].some((key) => top.has(key))) return undefined;

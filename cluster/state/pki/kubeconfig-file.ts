@@ -72,7 +72,7 @@ function withCertificate(text: string, entry: KubeconfigEntry): string {
   }
 }
 
-/** Writes the cluster's kubeconfig. In a valid existing one it updates only the credentials, to keep the user's edits. */
+/** Writes the cluster's kubeconfig. In a valid file it updates only the credentials, to keep the user's edits. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const entry = adminEntry(layout, layout.config.name);
   const present = textOf(layout);
