@@ -74,6 +74,13 @@ void t.test('load NAME gets the image from Docker or Podman, whichever has it, a
   });
 });
 
+void t.test('a load that fails while the engine still writes reports its own error', async (t) => {
+  const root = setup(t);
+  await writeFile(join(root, 'saved.tar'), Buffer.alloc(4_000_000, 'x'));
+  await engine(root, 'docker', 'app', join(root, 'saved.tar'));
+  await t.rejects(load(['app']), { name: 'UserError', message: /^(?!docker save)/ });
+});
+
 void t.test('load names a compression that it cannot read', async (t) => {
   const root = setup(t);
   const starts = { xz: 'fd377a585a000004e6d6', bzip2: '425a6839314159265359', lz4: '04224d18', zip: '504b0304' };

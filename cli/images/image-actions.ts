@@ -58,8 +58,10 @@ function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
 }
 
 async function loadInto(store: ImageStore, { content, name, done }: ImageSource): Promise<StoredImage[]> {
+  const loading = store.load(content, name);
+  if (typeof content !== 'string') loading.catch(() => content.destroy());
   // if both the exporting program (such as `docker save`) and the load fail, report the program's error
-  const [loaded, saved] = await Promise.allSettled([store.load(content, name), done]);
+  const [loaded, saved] = await Promise.allSettled([loading, done]);
   if (saved.status === 'rejected') throw saved.reason;
   if (loaded.status === 'rejected') throw loaded.reason;
   for (const image of loaded.value) print(`Loaded ${nameOf(image)} (${sizeText(image.sizeBytes)})`);

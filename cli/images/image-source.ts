@@ -68,5 +68,7 @@ export async function openSource(text: string): Promise<ImageSource> {
   };
   // pipe at once, because Node.js discards unread output when the child process exits
   const content = child.stdout.pipe(new PassThrough());
+  // if the reader gives up, discard the rest; otherwise the child would block forever
+  content.once('close', () => child.stdout.resume());
   return { content, name: text, done: saved() };
 }
