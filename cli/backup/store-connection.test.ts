@@ -6,3 +6,7 @@ void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', asyn
   const cacert = join(t.testdir({ 'ca.crt': Buffer.from('\uFEFFa\r\nb\r\n', 'utf16le') }), 'ca.crt');
   t.equal(storeAddress({ endpoints: 'h:1', cacert }, '').tls.ca, 'a\nb\n');
 });
+
+void t.test('storeAddress accepts spaces between endpoints, and a scheme in capitals', async (t) => {
+  t.strictSame(storeAddress({ endpoints: 'h:1, HTTPS://h:2, ' }, '').endpoints, ['h:1', 'https://h:2']);
+});

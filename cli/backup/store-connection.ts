@@ -73,7 +73,10 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   const given = { ca: pem('cacert', cacert), cert: pem('cert', cert), key: pem('key', key) };
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together');
   if (endpoints !== undefined) {
-    const named = endpoints.split(',').filter((endpoint) => endpoint !== '');
+    const named = endpoints
+      .split(',')
+      .map((endpoint) => endpoint.trim().replace(/^https?:/i, (scheme) => scheme.toLowerCase()))
+      .filter((endpoint) => endpoint !== '');
     if (named.length === 0) throw new UserError('--endpoints is empty; name at least one client URL');
     return { endpoints: named, tls: given, user };
   }
