@@ -84,6 +84,6 @@ void t.test('proxy-url: all connections go through the proxy', async (t) => {
   t.match(await client.request('GET', '/livez'), { ok: true });
   t.strictSame(tunnelled, [`127.0.0.1:1 Basic ${Buffer.from('me:secret').toString('base64')}`]);
 
-  writeFileSync(file, kubeconfig('', ', proxy-url: "ftp://127.0.0.1:1"'));
-  t.throws(() => loadKubeconfig(file), { message: /cluster "k": proxy-url must be .* not "ftp:/ });
+  writeFileSync(file, kubeconfig('', ', proxy-url: "ftp://me:secret@127.0.0.1:1"'));
+  t.throws(() => loadKubeconfig(file), { message: /cluster "k": proxy-url must be .* not "ftp:..me:\(hidden\)@/ });
 });

@@ -1,3 +1,4 @@
+import { shownUrl } from '../base/http/shown-url.ts';
 import { dirname, isAbsolute, join } from 'node:path';
 import { lookupTable } from '../base/lookup-table.ts';
 import { decodeShape, type Decoded } from '../base/json-shape.ts';
@@ -240,7 +241,7 @@ function proxyOf(cluster: Cluster, fail: (what: string) => never): Pick<ClientCo
   const proxyUrl = cluster['proxy-url'];
   if (!proxyUrl) return {};
   if (!URL.canParse(proxyUrl) || !proxyProtocols.includes(new URL(proxyUrl).protocol)) {
-    return fail(`proxy-url must be a URL that begins with http://, https:// or socks5://, not "${proxyUrl}"`);
+    return fail(`proxy-url must be a URL that begins with http://, https:// or socks5://, not "${shownUrl(proxyUrl)}"`);
   }
   return { proxyUrl };
 }

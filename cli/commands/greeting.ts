@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
+import { shownUrl } from '../../base/http/shown-url.ts';
 import {
   exportSettingsOf,
   exportVariablesIn,
@@ -9,7 +10,6 @@ import {
   nodeNotes,
   runtimeNoteOf,
   serviceUrlOf,
-  shownUrl,
   awaitedMachines,
   awaitedText,
 } from '../../cluster/cluster.ts';

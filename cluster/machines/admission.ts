@@ -108,8 +108,8 @@ export async function offer(host: Host, key: string, opening: OpeningMessage): P
   const unreachedBy =
     probed && isReplica ? await probeFromAll(host, { key, hosts: probed.hosts, port: probed.port }) : undefined;
   const { table } = planAdmission(key, opening, { ...observeInviter(host, opening), unreachedBy });
-  // do not share the OTLP headers, because they may hold secrets
-  const shared = { ...config, otlp: { ...config.otlp, headers: [] }, machines: undefined };
+  // do not share the OTLP endpoint and headers, because they may hold secrets
+  const shared = { ...config, otlp: { ...config.otlp, endpoint: '', headers: [] }, machines: undefined };
   const keys = isReplica ? await keysInUse(layout) : undefined;
   return { version, nowMs: systemClock.nowMs(), config: shared, founders: initialReplicaCountOf(dataDir), keys, table };
 }

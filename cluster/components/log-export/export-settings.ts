@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import type { Encoding } from './encode-logs.ts';
 import type { Attributes } from './log-record.ts';
-import { shownUrl } from '../../state/config/shown-url.ts';
+import { shownUrl } from '../../../base/http/shown-url.ts';
 
 export type LogKind = 'containers' | 'components' | 'events' | 'audit';
 

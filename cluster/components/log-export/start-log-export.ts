@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
-import { shownUrl } from '../../state/config/shown-url.ts';
+import { shownUrl } from '../../../base/http/shown-url.ts';
 import { exportSettingsOf } from './export-settings.ts';
 
 const restartMs = 10_000;

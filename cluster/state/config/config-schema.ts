@@ -6,7 +6,7 @@ import { flagMap } from './component-flags.ts';
 import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';
 import type { Rule } from './rule.ts';
-import { shownUrl } from './shown-url.ts';
+import { shownUrl } from '../../../base/http/shown-url.ts';
 
 /** The keys of cluster.yaml, each with a rule. A rule parses the key's value, or says why it is invalid. */
 

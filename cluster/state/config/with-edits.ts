@@ -4,7 +4,7 @@ import { changedKeys, valueAt, valuesOf, withValues } from './config-keys.ts';
 import type { KeyValues } from './config-keys.ts';
 import type { ClusterConfig } from './config-schema.ts';
 import type { Choices } from './with-choices.ts';
-import { shownUrl } from './shown-url.ts';
+import { shownUrl } from '../../../base/http/shown-url.ts';
 
 /** The keys that a flag of `up` can override. */
 const choiceOf: Readonly<Record<string, keyof Choices>> = {
