@@ -37,13 +37,14 @@ export interface DiskUse {
 
 /**
  * If disk usage has reached `highPercent`, returns the bytes to free to get down to `lowPercent`. Otherwise returns 0.
+ * A `highPercent` of 100 turns this off, even on a full disk.
  */
 export function bytesToFree(
   { capacityBytes, availableBytes }: DiskUse,
   highPercent: number,
   lowPercent: number,
 ): number {
-  if (capacityBytes <= 0) return 0;
+  if (capacityBytes <= 0 || highPercent === 100) return 0;
   const usedPercent = 100 - Math.floor((availableBytes * 100) / capacityBytes);
   if (usedPercent < highPercent) return 0;
   return Math.max(0, Math.ceil((capacityBytes * (100 - lowPercent)) / 100) - availableBytes);

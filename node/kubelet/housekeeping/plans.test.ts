@@ -37,6 +37,7 @@ void t.test('bytesToFree is 0 below the high threshold, and otherwise frees down
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 160 }, 85, 80), 0);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 150 }, 85, 80), 50);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 0 }, 85, 80), 200);
+  t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 9 }, 100, 80), 0, 'the threshold 100 is never reached');
   t.equal(bytesToFree({ capacityBytes: 0, availableBytes: 0 }, 85, 80), 0, 'a disk that reports no capacity');
   t.end();
 });
