@@ -1,16 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { PodFiles } from '../pod-files.ts';
 import { mountDevice } from './local-device.ts';
 import { isMounted, unmountBelow } from './memory-volume.ts';
 
 const canLoop = process.getuid?.() === 0 && existsSync('/dev/loop-control');
 const skip = !canLoop && 'needs root and loop devices';
 
-void t.test('an empty device is formatted, and its files survive a remount', { skip }, async (t) => {
+void t.test('an empty device is formatted, and its files survive a remount and their pod', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-device-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const disk = join(folder, 'disk');
@@ -26,4 +27,11 @@ void t.test('an empty device is formatted, and its files survive a remount', { s
   t.notOk(await isMounted(place));
   await mountDevice(device, place);
   t.equal(execFileSync('cat', [join(place, 'file')], { encoding: 'utf8' }), 'kept');
+
+  await symlink(folder, join(folder, 'link'));
+  const files = new PodFiles(join(folder, 'link'), 'cluster.local');
+  t.teardown(() => unmountBelow(folder));
+  t.ok(await isMounted(await mountDevice(device, join(files.podDir('u'), 'v'))), 'the data folder may be a symlink');
+  await t.resolves(files.remove('u', {}));
+  t.ok(existsSync(join(place, 'file')), 'the removal of a pod keeps the files');
 });

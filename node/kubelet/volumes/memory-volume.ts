@@ -1,10 +1,13 @@
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { readFile, realpath } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { amountOf, podLimits } from '../../../api/pods/pod-resources.ts';
 import type { EmptyDirVolumeSource, Pod } from '../../../api/types/core-v1.ts';
 
 const run = promisify(execFile);
+
+/** The kernel lists mount points without symlinks, but the kubelet's data folder may be one. */
+const resolved = (folder: string): Promise<string> => realpath(folder).catch(() => folder);
 
 /** Returns the mount points at or below the folder, the innermost first. Returns [] if /proc is missing. */
 async function mountsBelow(folder: string): Promise<string[]> {
@@ -14,10 +17,12 @@ async function mountsBelow(folder: string): Promise<string[]> {
     .map((line) =>
       (line.split(' ')[1] ?? '').replace(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8))),
     );
-  return paths.filter((path) => path === folder || path.startsWith(`${folder}/`)).reverse();
+  const top = await resolved(folder);
+  return paths.filter((path) => path === top || path.startsWith(`${top}/`)).reverse();
 }
 
-export const isMounted = async (folder: string): Promise<boolean> => (await mountsBelow(folder)).includes(folder);
+export const isMounted = async (folder: string): Promise<boolean> =>
+  (await mountsBelow(folder)).includes(await resolved(folder));
 
 /** Returns a tmpfs volume's size: the smallest of its sizeLimit, the pod's memory limit and the node's memory. */
 export function memoryVolumeBytes(pod: Pod, { sizeLimit }: EmptyDirVolumeSource, nodeMemory: string): number {
