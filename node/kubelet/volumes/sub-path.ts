@@ -45,7 +45,7 @@ export async function placeSubPath(volume: string, subPath: string): Promise<str
       await chmod(next, mode & 0o7777);
     }
     path = await realpath(next);
-    if (path !== root && !path.startsWith(`${root}/`)) {
+    if (path !== root && !path.startsWith(join(root, '/'))) {
       throw new MissingSourceError(`volume: subPath ${subPath} leads out of the volume`);
     }
   }

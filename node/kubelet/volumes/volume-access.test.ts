@@ -77,6 +77,7 @@ void t.test('a subPath gets its volume’s mode, and never escapes the volume', 
   const made = await placeSubPath(volume, 'a/b');
   t.equal(made, join(await realpath(volume), 'a', 'b'));
   t.equal((await stat(made)).mode & 0o777, 0o777);
+  t.equal(await placeSubPath('/', made.slice(1)), made, 'the volume may be the hostPath /');
   await symlink('/etc', join(volume, 'out'));
   await t.rejects(placeSubPath(volume, 'out/passwd'), /leads out of the volume/);
   const mount = { name: 'v', mountPath: '/v' };
