@@ -61,13 +61,16 @@ function storageLimitOf(pod: Pod): number {
   return limit === undefined ? 0 : Number(unitsOf(limit));
 }
 
+/** A limit of 0 means no limit. */
+const exceeds = (bytes: number, limit = '0'): boolean => bytes > (amountOf(storage, limit) || Infinity);
+
 /** Returns an eviction message if the pod exceeds one of its disk limits. Critical pods are exempt. */
 export function storageExcess({ pod, stats }: Candidate): string | undefined {
   if (stats === undefined || isCritical(pod)) return undefined;
   for (const { name, emptyDir } of pod.spec?.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
     const used = stats.volume?.find((volume) => volume.name === name)?.usedBytes ?? 0;
-    if (limit && amountOf(storage, limit) > 0 && used > amountOf(storage, limit)) {
+    if (exceeds(used, limit)) {
       return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(limit)}. `;
     }
   }
@@ -78,7 +81,7 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
   const specs = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(isSidecar)];
   for (const container of stats.containers) {
     const limit = specs.find(({ name }) => name === container.name)?.resources?.limits?.[storage];
-    if (limit && (usedBy(container, storage) ?? 0) > amountOf(storage, limit)) {
+    if (exceeds(usedBy(container, storage) ?? 0, limit)) {
       return `Container ${container.name} exceeded its local ephemeral storage limit ${JSON.stringify(limit)}. `;
     }
   }

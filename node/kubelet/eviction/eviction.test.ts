@@ -144,6 +144,7 @@ void t.test('a pod’s storage limit includes init containers and sidecars; crit
   t.equal(excess({ initContainers: sidecar('4Mi') }), undefined);
   t.equal(excess({ initContainers: [limited('i', '4Mi')] }), undefined);
   t.match(excess({ initContainers: sidecar('2Mi') }), /^Container s exceeded/);
+  t.equal(excess({ initContainers: [limited('i', '4Mi'), ...sidecar('0')] }), undefined, '0 means no limit');
   t.equal(excess({ priority: 2_000_000_000 }), undefined);
   t.ok(limitsStorage({ spec: { containers: [], initContainers: sidecar('2Mi') } }));
 });
