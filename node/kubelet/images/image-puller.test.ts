@@ -8,6 +8,7 @@ void t.test('referencePattern accepts valid image names, and rejects invalid one
     'nginx',
     'nginx:1.27',
     'a/b/c',
+    '[fd00::1]:5000/a:v1',
     'localhost:5000/a_b/c-d.e:v1',
     `ghcr.io/x/y:1@${digest}`,
     `x@${digest}`,

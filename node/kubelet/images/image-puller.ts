@@ -22,7 +22,7 @@ const pullTimeoutMs = 15 * 60_000;
  * Each part of the pattern can end at only one position, so no input causes catastrophic backtracking.
  */
 export const referencePattern =
-  /^([a-zA-Z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
+  /^(([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
 
 /** Returns the pull policy. The default is `Always` for the tag `latest`, and `IfNotPresent` otherwise. */
 export function pullPolicyOf(container: Container): string {
