@@ -1,9 +1,10 @@
 import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { jumpingClock } from '../../../base/testing/jumping-clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import { createCa } from '../../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { CertificateStore } from './certificate-store.ts';
 import { RotatingCertificate } from './rotating-certificate.ts';
@@ -34,3 +35,17 @@ for (const seed of [1, 2, 3]) {
     await eventually('the kubelet asks for a certificate', () => hasAsked);
   });
 }
+
+void t.test('a stored serving certificate is used only if it has all names of the node', async (t) => {
+  const store = new CertificateStore(t.testdir(), 'kubelet-server');
+  const subject = { commonName: 'n1', names: ['n1', '192.0.2.1', 'fd00::1'], usages: ['server'] } as const;
+  await store.write(await issueCertificate(await createCa('ca', 1), subject, 1), 0);
+  const isUsedFor = async (...names: string[]): Promise<boolean> => {
+    const need = { nodeName: 'n1', use: 'server', names } as const;
+    const { pair } = await RotatingCertificate.open({ store, need, clock: systemClock, log: silentLog, chance: 0 });
+    return pair !== undefined;
+  };
+  t.ok(await isUsedFor(...subject.names));
+  t.notOk(await isUsedFor('n1', '192.0.2.2'));
+  t.notOk(await isUsedFor('n2', '192.0.2.1'));
+});

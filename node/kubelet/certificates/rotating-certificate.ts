@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { lifetimeOf, renewalMs } from './certificate-store.ts';
+import { hasNames, lifetimeOf, renewalMs } from './certificate-store.ts';
 import type { CertificateStore } from './certificate-store.ts';
 import { requestCertificate } from './request-certificate.ts';
 import type { CertificateNeed, CertificatePair } from './request-certificate.ts';
@@ -36,10 +36,12 @@ export class RotatingCertificate {
     this.#pair = pair;
   }
 
-  /** Starts with the stored certificate, or else with `initial`. Expired certificates are skipped. */
+  /** Starts with the stored certificate, or else with `initial`. Skips one that has expired or lacks a needed name. */
   static async open(options: RotatingCertificateOptions): Promise<RotatingCertificate> {
     const known = [await options.store.read(), options.initial];
-    const valid = known.find((pair) => pair && lifetimeOf(pair).untilMs > machineTimeMs(options.clock));
+    const valid = known.find(
+      (pair) => pair && lifetimeOf(pair).untilMs > machineTimeMs(options.clock) && hasNames(pair, options.need.names),
+    );
     return new RotatingCertificate(options, valid);
   }
 
