@@ -53,3 +53,10 @@ dial_timeout = "1.5s"
   t.hasStrict((await hostsFor('certs.test', folders)).server, { ca: ['CA'], clientCertificates: pairs.slice(0, 1) });
   await t.rejects(hostsFor('broken', folders), { code: 'invalid', message: /broken\/hosts\.toml: / });
 });
+
+void t.test('a syntax error names its line without quoting hosts.toml, which may have passwords', async (t) => {
+  const root = t.testdir({ 'r.test': { 'hosts.toml': '[header]\nauthorization = "Basic c2VjcmV0"\nx = y\n' } });
+  const message = await hostsFor('r.test', [root]).catch(String);
+  t.notMatch(message, 'c2VjcmV0');
+  t.match(message, /hosts\.toml: .* in line 3$/);
+});

@@ -3,7 +3,7 @@ import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { readFile, readdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parse } from 'smol-toml';
+import { TomlError, parse } from 'smol-toml';
 import { messageOf } from '../../../base/message-of.ts';
 import { ImageError } from '../image-error.ts';
 
@@ -112,6 +112,9 @@ export async function hostsFor(registry: string, folders: readonly string[]): Pr
       if (!names.includes('hosts.toml')) return await certificatesIn(folder, names);
       return await parseHosts(await readFile(path, 'utf8'), folder);
     } catch (error) {
+      // drop the parser's quote of the file: headers may have passwords, and pods' events show this message
+      if (error instanceof TomlError)
+        throw new ImageError('invalid', `${path}: ${error.message.split('\n')[0]} in line ${error.line}`);
       throw new ImageError('invalid', `${path}: ${messageOf(error)}`, { cause: error });
     }
   }
