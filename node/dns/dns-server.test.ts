@@ -14,7 +14,7 @@ import { clusterDns } from './cluster-dns.ts';
 import type { NameSource } from './cluster-names.ts';
 import { answerBytesMax, failureOf, framed, isQuery, isTruncated, messageReader, questionEnd } from './dns-message.ts';
 import { startDnsServer } from './dns-server.ts';
-import type { AnswerQuery } from './dns-server.ts';
+import type { AnswerQuery, DnsServer } from './dns-server.ts';
 
 const host = '127.0.0.1';
 const zone = 'shop.svc.cluster.local';
@@ -137,4 +137,19 @@ void t.test('a datagram without a source port is ignored', async (t) => {
   subscribe('udp.socket', note);
   await serve(t, failureOf).finally(() => unsubscribe('udp.socket', note));
   t.equal(sockets[0]?.emit('message', queryOf('A', zone), { address: host, port: 0 }), true);
+});
+
+void t.test('an answer that is ready only after the server has stopped is dropped', async (t) => {
+  const [port = 0] = await freePorts(1);
+  const client = createSocket('udp4');
+  t.teardown(() => void client.close());
+  const server: DnsServer = await startDnsServer([{ host, port }], async (query) => {
+    await server.stop();
+    client.emit('stopped');
+    return failureOf(query);
+  });
+  client.send(queryOf('A', 'slow.example'), port, host);
+  await once(client, 'stopped');
+  await new Promise(setImmediate);
+  t.pass('no unhandled rejection ends the process');
 });

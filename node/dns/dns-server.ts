@@ -71,7 +71,7 @@ async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<D
       socket.send(truncate(found, answerBytesMax(query)), clientPort, client, () => {});
     const found = answerOrFailure(query, answer);
     if (Buffer.isBuffer(found)) reply(found);
-    else void found.then(reply);
+    else void found.then(reply).catch(() => {}); // the server may have stopped meanwhile
   });
   await new Promise<void>((resolve, reject) => {
     socket.once('error', reject);
