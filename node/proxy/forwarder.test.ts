@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
+import { freePort } from '../../testing/ports.ts';
 import { Forwarder } from './forwarder.ts';
 import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
@@ -46,4 +47,25 @@ void t.test('a node port that was busy opens once it is free', async (t) => {
   other.close();
   const answer = (): Promise<string> => text(connect(nodePort, '127.0.0.1')).catch(() => '');
   await t.resolves(eventually('the endpoint answers', async () => (await answer()) === 'a'));
+});
+
+void t.test('the node port of a dual-stack Service opens for both families', async (t) => {
+  const nodePort = await freePort();
+  const ports = ['TCP', 'UDP'].map((protocol) => ({ protocol, port: 80, nodePort }));
+  // with empty `clusterIPs`, the forwarder adds no routes to this machine
+  const service = { spec: { type: 'NodePort', clusterIP: 'fd00::1', clusterIPs: [], ports } };
+  const slices = [
+    { addressType: 'IPv4', ports, endpoints: [{ addresses: ['127.0.0.1'] }] },
+    { addressType: 'IPv6', ports, endpoints: [{ addresses: ['::1'] }] },
+  ];
+  const errors: string[] = [];
+  const log = { debug: ({ error }: { error: string }) => errors.push(error) };
+  const forwarder = new Forwarder(['IPv4', 'IPv6'], log as never);
+  t.teardown(() => forwarder.stop());
+  await forwarder.write([], {
+    services: [service],
+    slicesOf: () => slices,
+    view: { isSimulated: () => false },
+  } as never);
+  t.notMatch(errors.join(), 'EADDRINUSE');
 });

@@ -61,7 +61,7 @@ function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listen
   server.maxConnections = connectionsMax;
   server.on('error', failed);
   const settled = new Promise((resolve) => server.once('listening', resolve).once('error', resolve));
-  server.listen({ host: first.host, port: first.port });
+  server.listen({ host: first.host, port: first.port, ipv6Only: isIPv6(first.host) });
   const listener: Listener = {
     settled,
     wanted: first,
@@ -81,7 +81,7 @@ interface Flow {
 function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listener {
   const type = isIPv6(first.host) ? 'udp6' : 'udp4';
   const flows = new FlowTable<Flow>({ flowsMax, idleMs: flowIdleMs });
-  const server = createSocket(type);
+  const server = createSocket({ type, ipv6Only: type === 'udp6' });
   const begin = (client: string, { address, port }: RemoteInfo): Flow => {
     const socket = createSocket(type);
     const flow = flows.add(client, { socket, target: pick(listener.wanted, address), close: () => socket.close() });
