@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { freePort } from '../../testing/ports.ts';
-import { HealthServers, listenAt } from './health-servers.ts';
+import { HealthServers, healthPortOf, listenAt } from './health-servers.ts';
 
 void t.test('a health port that was in use opens at the next sync', async (t) => {
   const port = await freePort();
@@ -20,4 +20,11 @@ void t.test('a health port that was in use opens at the next sync', async (t) =>
 
 void t.test('listenAt refuses an address without a port', async (t) => {
   await t.rejects(listenAt(createServer(), 'localhost'), { message: 'cannot listen on localhost: it has no port' });
+});
+
+void t.test('the health port of a Service with another proxy stays free for that proxy', async (t) => {
+  const spec = { type: 'LoadBalancer', clusterIP: '10.96.0.9', externalTrafficPolicy: 'Local', healthCheckNodePort: 1 };
+  const labels = { 'service.kubernetes.io/service-proxy-name': 'other' };
+  t.equal(healthPortOf({ spec }), 1);
+  t.equal(healthPortOf({ metadata: { labels }, spec }), undefined);
 });

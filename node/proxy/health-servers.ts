@@ -5,6 +5,7 @@
 import { createServer, type Server } from 'node:http';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { Log } from '../../base/log.ts';
+import { isProxied } from './service-addresses.ts';
 
 export interface ServiceHealth {
   readonly namespace: string;
@@ -13,9 +14,13 @@ export interface ServiceHealth {
   readonly localEndpoints: number;
 }
 
-/** Returns undefined if the Service has no health port. */
-export const healthPortOf = ({ spec }: Service): number | undefined =>
-  spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local' ? spec.healthCheckNodePort : undefined;
+/** Returns undefined if the Service has no health port, or if another proxy serves it. */
+export function healthPortOf(service: Service): number | undefined {
+  const { type, externalTrafficPolicy, healthCheckNodePort } = service.spec ?? {};
+  return isProxied(service) && type === 'LoadBalancer' && externalTrafficPolicy === 'Local'
+    ? healthCheckNodePort
+    : undefined;
+}
 
 interface Open {
   readonly server: Server;
