@@ -27,7 +27,9 @@ void t.test('the proxy applies API changes, and rewrites all rules if the kernel
   const scripts: string[] = [];
   const tables = new Set<string>();
   let refusals = 0;
+  let failuresLeft = 0;
   const run = async (script: string): Promise<string> => {
+    if (failuresLeft-- > 0) throw new Error('cannot run nft');
     scripts.push(script);
     if (script.includes('10.244.1.9') && refusals++ === 0) throw new Error('nft: Error: no such chain');
     for (const [, verb, table = ''] of script.matchAll(/^(add|delete) table ip (\S+)$/gm)) {
@@ -36,7 +38,7 @@ void t.test('the proxy applies API changes, and rewrites all rules if the kernel
     }
     return [...tables].map((table) => `table ip ${table}\n`).join('');
   };
-  const proxy = startServiceProxy({ client, nodeName: 'n', podCidrs: [], families: ['IPv4'], run, log: silentLog });
+  const proxy = startServiceProxy({ client, nodeName: 'n', podCidrs: [], run, log: silentLog });
   t.teardown(() => proxy.stop());
   await proxy.started;
   const hasWritten = (pattern: RegExp) => (): boolean => scripts.some((script) => pattern.test(script));
@@ -88,4 +90,11 @@ void t.test('the proxy applies API changes, and rewrites all rules if the kernel
   const labels = { 'service.kubernetes.io/headless': '' };
   await admin.request('PATCH', `${slices}/web-1`, { contentType, body: { metadata: { labels } } });
   await eventually('a headless slice is ignored', async () => (await answerOf(healthPort)).code === 503);
+
+  const web = '/api/v1/namespaces/default/services/web';
+  await admin.request('PATCH', web, { contentType, body: { spec: { externalIPs: ['2001:db8::2'] } } });
+  await eventually('the rules have the new address', hasWritten(/add element ip6 .*2001:db8::2/));
+  failuresLeft = 2; // the update of the IPv4 table and its rewrite
+  await admin.request('DELETE', web);
+  await eventually('the retry removes the IPv6 rules, too', hasWritten(/delete element ip6 .*2001:db8::2/));
 });

@@ -152,7 +152,7 @@ class Proxy implements ServiceProxy {
       this.#hasSynced = true;
       this.#options.metrics?.synced(systemClock.monotonicMs() - beginMs, systemClock.nowMs());
     } catch (error) {
-      for (const service of this.#services.lister.list()) this.#dirty.add(keyOf(service));
+      for (const key of keys) this.#dirty.add(key);
       throw error;
     } finally {
       this.#isWriting = false;
