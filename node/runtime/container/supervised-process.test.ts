@@ -160,6 +160,10 @@ void t.test('a container reads its stdin until stdin is closed', { skip }, async
   await running.endInput();
   t.match(await running.ended, { code: 0 });
   t.equal(await text(), 'stdout F typed\nstdout F end\n');
+  const kills = t.capture(process, 'kill');
+  await running.endInput();
+  kills.restore();
+  t.equal(kills().length, 0, 'no second signal goes to a PID that another process may have by now');
 });
 
 void t.test('a container with a TTY uses it for input and output', { skip }, async (t) => {

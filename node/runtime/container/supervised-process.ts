@@ -1,5 +1,5 @@
 import { closeSync, constants, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
+import { readFile, rm, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { linkedAbort } from '../../../base/abort.ts';
@@ -103,7 +103,10 @@ export class SupervisedProcess {
 
   /** Closes the container's stdin permanently. Its program reads EOF once all other writers have closed the pipe. */
   async endInput(): Promise<void> {
-    const holder = await numberIn(join(this.#options.folder, 'holder'));
+    const path = join(this.#options.folder, 'holder');
+    const holder = await numberIn(path);
+    // the supervisor must not signal this PID again at the container's exit, when another process may have it
+    await rm(path, { force: true }).catch(() => {});
     if (holder > 0) signalIfThere(holder);
   }
 
