@@ -56,7 +56,7 @@ export interface StartInput {
   readonly round: number;
   readonly targetId?: string;
   readonly event: EventSink;
-  /** aborts when the pod is deleted */
+  /** aborts when the pod must end or the kubelet stops */
   readonly signal: AbortSignal;
 }
 
@@ -152,13 +152,13 @@ function adviseToLoad(error: unknown): never {
 
 /**
  * Pulls the image, and creates and starts the container.
- * Resolves with its id. Rejects with a StartError, or with the signal's reason if the pod was deleted first.
+ * Resolves with its id. Rejects with a StartError, or with the signal's reason if it aborts first.
  */
 export async function startContainer(options: StarterOptions, input: StartInput): Promise<string> {
   const { cri, clock, files, sources, node, machineMemory, isSimulated } = options;
   const { pod, container, attempt, sandboxId, sandboxConfig, podIps, volumes, round, targetId, event, signal } = input;
   const nowMs = (): number => clock.monotonicMs();
-  // a pull can take minutes, so `unlessAborted` below stops waiting when the pod is deleted
+  // a pull can take minutes, so `unlessAborted` below stops waiting when the signal aborts
   const isOffline = options.missingImages?.isOffline ?? false;
   const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
   const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);

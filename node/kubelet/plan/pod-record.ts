@@ -57,8 +57,8 @@ export interface PodRecord {
    * instance is cleaned up
    */
   returned: Pod | undefined;
-  /** aborts when the pod is deleted, so that nothing more is started for it */
-  readonly deletion: AbortController;
+  /** aborts when the pod is deleted or disrupted, or the kubelet stops, so that nothing more is started for it */
+  readonly termination: AbortController;
   /** true if a user has changed the pod since its volumes were refreshed */
   isEdited: boolean;
   /** the refreshes of its volumes that are under way */
@@ -115,7 +115,7 @@ export const newRecord = (uid: string): PodRecord => ({
   reportedAs: uid,
   deleted: false,
   returned: undefined,
-  deletion: new AbortController(),
+  termination: new AbortController(),
   isEdited: false,
   refreshes: new Set(),
   containerIds: [],

@@ -282,7 +282,7 @@ export class PodActions {
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
     const { clock, hostIps, restartDelayMsMax } = this.#options;
     const pod = record.pod && allocatedPod(record.pod, record.resizePending);
-    const { signal } = record.deletion;
+    const { signal } = record.termination;
     if (pod === undefined || signal.aborted) return;
     const { attempt, sandboxId, round, backsOff } = action;
     const container = allContainers(pod).find(({ name }) => name === action.container.name) ?? action.container;
@@ -340,8 +340,8 @@ export class PodActions {
   #postStart(record: PodRecord, pod: Pod, container: Container, containerId: string, podIp: string): void {
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
-    const { uid, startHooks, hookFailures, deletion } = record;
-    const { controller, unlink } = linkedAbort([deletion.signal, this.#closing.signal]);
+    const { uid, startHooks, hookFailures, termination } = record;
+    const { controller, unlink } = linkedAbort([termination.signal, this.#closing.signal]);
     startHooks.add(containerId);
     this.#run(async () => {
       const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, controller.signal);

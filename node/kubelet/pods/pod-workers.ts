@@ -84,6 +84,7 @@ export class PodWorkers {
   }
 
   async stop(): Promise<void> {
+    for (const record of this.#records.values()) record.termination.abort(); // an image pull can take minutes
     await this.#queue.stop();
   }
 
@@ -112,7 +113,7 @@ export class PodWorkers {
     // a static pod without a mirror pod has no status in the API, so keep the one in memory
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
     record.reportedAs = reportedAs;
-    if (pod.metadata?.deletionTimestamp !== undefined) record.deletion.abort();
+    if (pod.metadata?.deletionTimestamp !== undefined) record.termination.abort();
     this.#queue.add(record.uid);
   }
 
@@ -121,7 +122,7 @@ export class PodWorkers {
     const record = this.#record(uid);
     record.deleted = true;
     record.returned = undefined;
-    record.deletion.abort();
+    record.termination.abort();
     this.#queue.add(uid);
   }
 
@@ -132,6 +133,7 @@ export class PodWorkers {
     const record = this.#records.get(uid);
     if (record === undefined || record.failure || record.finished || isPodFinished(record.pod ?? {})) return false;
     record.failure = failure;
+    record.termination.abort();
     this.#queue.add(uid);
     return true;
   }
@@ -309,7 +311,7 @@ export class PodWorkers {
       const written = await this.#options.client.resource(pods).patch(name, 'strategic', body, namespace, 'status');
       this.#options.activity?.reported(pod.status, status);
       if (written.metadata?.uid !== uid || record.pod !== pod) return;
-      record.pod = uid === record.uid ? written : { ...pod, status: written.status };
+      record.pod = { ...pod, status: written.status }; // all other changes must pass through `set`
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error;
       // the pod is gone or replaced, and the watch will deliver that change

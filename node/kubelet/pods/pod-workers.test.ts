@@ -1,0 +1,77 @@
+import t from 'tap';
+import type { Test } from 'tap';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { sandboxState } from '../../cri/types.ts';
+import { PodActions } from './pod-actions.ts';
+import { PodWorkers } from './pod-workers.ts';
+
+const podWith = (image: string): Pod => ({ metadata: { uid: 'u' }, spec: { containers: [{ name: 'c', image }] } });
+
+/** Runs a pod with a sandbox and no container. `pull` answers image pulls; status patches return `stored.pod`. */
+function runPod(t: Test, image: string, pull: () => Promise<never>) {
+  const stored = { pod: podWith(image) };
+  const pulled: string[] = [];
+  const sandbox = { id: 's', state: Number(sandboxState.ready), metadata: { attempt: 0 }, annotations: {} };
+  const call = async (method: string, request: { image: { image: string } }) => {
+    if (method === 'StopPodSandbox') sandbox.state = sandboxState.notReady;
+    if (method !== 'PullImage') return { items: [sandbox], status: sandbox, timestamp: 1 };
+    pulled.push(request.image.image);
+    return pull();
+  };
+  const options = {
+    cri: { call },
+    client: { resource: () => ({ patch: async () => stored.pod }) },
+    clock: { ...systemClock, monotonicMs: () => 0 }, // no back-off expires
+    log: silentLog,
+    recorder: { event: () => {} },
+    files: { logDir: () => '/l', terminationMessages: async () => new Map(), removeEmptyDirs: async () => {} },
+    dns: { servers: [], domain: 'cluster.local' },
+    hostIps: [],
+    simulates: () => false,
+    runtimeNameFor: () => 'test',
+    lookAtNode: async () => {},
+  };
+  const actions = new PodActions(options as never);
+  const workers = new PodWorkers({ ...options, actions } as never);
+  t.teardown(() => {
+    workers.gone('u');
+    return workers.stop();
+  });
+  workers.start();
+  workers.set(stored.pod);
+  return { actions, workers, pulled, stored };
+}
+
+/** Returns a pull that lasts until the test ends. */
+const longPull = (t: Test) => () => new Promise<never>((_, reject) => t.teardown(() => reject(new Error('ended'))));
+
+void t.test('the kubelet stops without waiting for an image pull', async (t) => {
+  const { actions, workers, pulled } = runPod(t, 'large', longPull(t));
+  await eventually('the pull begins', () => pulled.length > 0);
+  let isStopped = false;
+  actions.close();
+  void workers.stop().then(() => (isStopped = true));
+  await eventually('the workers stop', () => isStopped);
+});
+
+void t.test('an eviction or a node shutdown ends a pod without waiting for its image pull', async (t) => {
+  const { workers, pulled } = runPod(t, 'large', longPull(t));
+  await eventually('the pull begins', () => pulled.length > 0);
+  workers.disrupt('u', { reason: 'Evicted', message: '', graceMs: 0, isDisruption: true });
+  await eventually('the pod ends', () => workers.hasEnded('u'));
+});
+
+void t.test('a new image ends the back-off, even if the response to a status patch shows it first', async (t) => {
+  const { workers, pulled, stored } = runPod(t, 'typo', () => {
+    stored.pod = podWith('right');
+    return Promise.reject(new Error('not found'));
+  });
+  const reason = () => workers.withLatestStatus(stored.pod).status?.containerStatuses?.[0]?.state?.waiting?.reason;
+  await eventually('the pull fails', () => reason() === 'ErrImagePull');
+  await new Promise(setImmediate);
+  workers.set(stored.pod);
+  await eventually('the new image is pulled', () => pulled.includes('right'));
+});
