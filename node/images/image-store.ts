@@ -382,12 +382,12 @@ export class ImageStore {
     const needed = idsIn([...(await this.#names.list()), ...uses]);
     const unneeded = [...candidates].filter((id) => !needed.has(id));
     const neededLayers = await this.#diffIdsOf(needed);
-    // a container whose image has a damaged config may run on any layer. A later prune removes the unneeded ones
-    const areUsedKnown = (await Promise.all([...idsIn(uses)].map((id) => this.#configs.get(id)))).every(Boolean);
+    // if an image in use has a damaged config, its layers are unknown, so keep all layers until a later prune
+    const areUsedLayersKnown = (await Promise.all([...idsIn(uses)].map((id) => this.#configs.get(id)))).every(Boolean);
     const deletions: (() => Promise<void>)[] = [];
     const unneededLayers = new Set([...(await this.#diffIdsOf(unneeded)), ...(await this.#layers.old(orphanAgeMs))]);
     for (const diffId of unneededLayers) {
-      if (areUsedKnown && !neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
+      if (areUsedLayersKnown && !neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
     }
     for (const id of unneeded) await this.#configs.remove(id);
     return deletions;

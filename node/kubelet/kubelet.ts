@@ -373,7 +373,7 @@ class NodeKubelet implements Kubelet {
       files: this.#files,
       hostIps: familyItems(nodeIp),
       runtimeNameFor: runtime.nameFor,
-      lookAtNode: async (pod) => {
+      maybeRefetchNode: async (pod) => {
         const { node } = this.#agent;
         if (nodeFailure(pod, node ?? nodeObject(this.#nodeInput())) === undefined) return;
         if (node === undefined) throw new Error('the Node is not registered yet, so its labels are unknown');

@@ -35,7 +35,7 @@ export function rankPods(candidates: readonly Candidate[], signal: Signal): Cand
   const ranked = candidates
     .filter(({ pod }) => !isCritical(pod))
     .map((candidate) => ({ candidate, excess: excess(candidate), priority: candidate.pod.spec?.priority ?? 0 }));
-  // returns 0, which sorts first, if a pod uses more than it requests. Not for PIDs, which pods cannot request
+  // pods that exceed their requests sort first. This does not apply to PIDs, which pods cannot request
   const exceeds = (over: number): number => (resource !== 'pids' && over > 0 ? 0 : 1);
   const byExcess = (a: number, b: number): number => (a === b ? 0 : b - a);
   return ranked

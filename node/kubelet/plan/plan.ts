@@ -52,7 +52,7 @@ export function restartsAfter(
   return restartsOnExit(container, pod.spec, exitCode);
 }
 
-/** Returns true if an init container has done its work. One that the kubelet stopped may also exit with code 0. */
+/** Returns true if an init container has succeeded. Exit code 0 does not count if the kubelet stopped it. */
 export const hasCompleted = ({ replaced }: Pick<PodRecord, 'replaced'>, found: ObservedContainer): boolean =>
   isExited(found) && found.exitCode === 0 && !replaced.has(found.id);
 

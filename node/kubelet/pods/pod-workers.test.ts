@@ -32,7 +32,7 @@ function runPod(t: Test, image: string, pull: () => Promise<never>) {
     hostIps: [],
     simulates: () => false,
     runtimeNameFor: () => 'test',
-    lookAtNode: async () => {},
+    maybeRefetchNode: async () => {},
   };
   const actions = new PodActions(options as never);
   const workers = new PodWorkers({ ...options, actions } as never);

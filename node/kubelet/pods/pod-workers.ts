@@ -48,14 +48,14 @@ export interface PodWorkersOptions {
   /** returns the name of the runtime that runs a sandbox or container; the status shows ids as `<name>://<id>` */
   readonly runtimeNameFor: (id: string) => string;
   /** fetches the Node again if the cached Node would reject the pod, because the cached labels may be outdated */
-  readonly lookAtNode: (pod: Pod) => Promise<void>;
+  readonly maybeRefetchNode: (pod: Pod) => Promise<void>;
   /** returns why a pod cannot run on this node alongside `others`, or undefined if it can */
   readonly admit: (pod: Pod, others: readonly Pod[]) => Failure | undefined;
   /** returns why an in-place resize of a pod must wait, or undefined if it can proceed */
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
 }
 
-/** At most one worker syncs a given pod. An image pull blocks its worker, so there are more than a node has pods. */
+/** At most one worker syncs a given pod. An image pull blocks its worker, so workers outnumber a node's pods. */
 const workers = 256;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
@@ -188,7 +188,7 @@ export class PodWorkers {
       return;
     }
     if (!record.admitted) {
-      await this.#options.lookAtNode(pod);
+      await this.#options.maybeRefetchNode(pod);
       this.#admit(record, pod, observed);
     }
     if (elapsedMs(clock) >= deadlineMs) this.#failForDeadline(record, pod);
@@ -347,7 +347,7 @@ export class PodWorkers {
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);
     if (pod?.status?.reason === 'Evicted' && isPodFinished(pod) && record.failure?.isDisruption === false) {
-      // the pod has exceeded a storage limit, and each replacement may leave as much
+      // free the disk now: the pod exceeded a storage limit, and each pod that replaces it may do the same
       for (const { id } of observed.containers)
         await this.#options.actions.perform(record, observed, { type: 'remove-container', id });
     }

@@ -35,7 +35,7 @@ export async function deletedPods({ options, response, parts, query }: KubeletRe
     response.writeHead(200, { 'content-type': 'text/plain' });
     let isInsideLine = false;
     for (const path of paths) {
-      if (isInsideLine) response.write('\n'); // the run before ended without a line break
+      if (isInsideLine) response.write('\n'); // the previous run's log ended without a line break
       isInsideLine = false;
       const source = { path, clock, signal: abort.signal, isRunning: async () => false };
       for await (const text of readLog(source, wanted)) {

@@ -217,9 +217,14 @@ export function podStatus(input: StatusInput): PodStatus {
   const message = failure?.message ?? pod.status?.message;
   const startTime = pod.status?.startTime ?? record.startTime ?? rfc3339(nowMs);
   const always = { startTime, qosClass: qosClassOf(pod), observedGeneration: pod.metadata?.generation };
-  const isGivenUp = phase === 'Failed' && Boolean(reason);
+  const hasFailedWithReason = phase === 'Failed' && Boolean(reason);
   // A rejected pod gets no container statuses, because kubectl would show their state instead of the pod's reason.
-  if (isGivenUp && !failure?.isDisruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
+  if (
+    hasFailedWithReason &&
+    !failure?.isDisruption &&
+    observed.sandboxes.length === 0 &&
+    !pod.status?.containerStatuses?.length
+  )
     return { ...pod.status, phase, reason, message, ...always };
   const { init, containers } = ending && phase === 'Failed' ? withoutWaiting(pod, statuses) : statuses;
   return {

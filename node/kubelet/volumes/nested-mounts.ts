@@ -2,7 +2,7 @@ import { lstat, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 
-/** Files that the runtime mounts into every container. Any `hostPath` will do that is not a directory. */
+/** Files that the runtime mounts into every container. Their `hostPath` is a placeholder for any file. */
 const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => ({
   containerPath,
   hostPath: '/dev/null',

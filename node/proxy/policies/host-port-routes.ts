@@ -1,6 +1,6 @@
 /**
  * The runtime forwards host ports in user space, so their traffic seems to come from the node, which every policy
- * allows. While policies exist, DNAT takes that traffic to the pod instead, and the policies see both of its real ends.
+ * allows. While policies exist, DNAT takes that traffic to the pod instead, and the policies see its real addresses.
  * The node and the pod itself still connect through the runtime.
  */
 import { isIPv4, isIPv6 } from 'node:net';

@@ -135,7 +135,7 @@ export class SupervisedProcess {
     const exited = waitForFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
       // also poll the init process, because runc reports that it exited only when all processes have closed the output
-      await Promise.race([exited, allRead, this.#firstEnded()]);
+      await Promise.race([exited, allRead, this.#untilInitExits()]);
       if (!signal.aborted) await onExit();
     }
     await Promise.race([exited, allRead]);
@@ -147,7 +147,7 @@ export class SupervisedProcess {
     return endingIn(folder);
   }
 
-  async #firstEnded(): Promise<void> {
+  async #untilInitExits(): Promise<void> {
     const { signal } = this.#released;
     while (!signal.aborted && processStateOf(this.pid) !== 'gone')
       await sleep(pollMs, systemClock, signal).catch(() => {});
