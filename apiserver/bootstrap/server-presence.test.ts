@@ -4,6 +4,13 @@ import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { announcementOf } from './announced-servers.ts';
+import { ServerPresence } from './server-presence.ts';
+import { endpoints } from '../../api/kinds/core/endpoints.ts';
+import { endpointSlice } from '../../api/kinds/discovery/endpoint-slice.ts';
+import { silentLog } from '../../base/log.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
+import { Storages } from '../objects/storages.ts';
+import { FakeStore } from '../testing/fake-context.ts';
 
 const address = '/api/v1/namespaces/default/endpoints/kubernetes';
 const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
@@ -71,4 +78,22 @@ void t.test('the Endpoints include a real kube-apiserver, whose master lease key
   });
   t.teardown(() => server.stop());
   t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
+});
+
+void t.test('a server that stops during its first announcement withdraws it', async (t) => {
+  const client = new MemoryEtcd().client();
+  const storages = new Storages(client, '/registry', new TestClock(), silentLog);
+  const self = { host: '10.95.0.1', port: 6443 };
+  const presence = new ServerPresence({
+    client,
+    self,
+    prefix: storages.prefix,
+    clusterIp: '10.96.0.1',
+    objects: new FakeStore(),
+    endpoints: storages.of(endpoints),
+    slices: storages.of(endpointSlice),
+    log: silentLog,
+  });
+  await Promise.all([presence.start(), presence.stop()]);
+  t.equal((await client.range({ key: recordOf(self.host, self.port).key })).count, 0);
 });

@@ -17,6 +17,7 @@ import {
   kubernetesSlices,
   type ServerAddress,
 } from './kubernetes-service.ts';
+import { PeriodicTask } from './periodic-task.ts';
 
 const leaseSeconds = 15;
 const periodMs = 5_000;
@@ -56,27 +57,27 @@ export class ServerPresence {
   #lease: string | undefined;
   /** the index of the renewal period in which the lease was last renewed */
   #renewal = -Infinity;
-  #cancel: (() => void) | undefined;
-  #running: Promise<void> = Promise.resolve();
+  readonly #task: PeriodicTask;
 
   constructor(options: PresenceOptions) {
     this.#options = options;
+    this.#task = new PeriodicTask({
+      periodMs,
+      clock: systemClock,
+      round: () => this.#round(),
+      onError: (error) =>
+        options.log.warn({ err: error }, 'could not renew the etcd lease of this API server; trying again'),
+    });
   }
 
   /** Announces this server at once, then periodically. Throws if the first attempt fails, so the caller can retry. */
-  async start(): Promise<void> {
-    await this.#round();
-    this.#cancel ??= systemClock.every(periodMs, () => {
-      this.#running = this.#round().catch((error: unknown) =>
-        this.#options.log.warn({ err: error }, 'could not renew the etcd lease of this API server; trying again'),
-      );
-    });
+  start(): Promise<void> {
+    return this.#task.start();
   }
 
   /** Removes this server from the endpoints. */
   async stop(): Promise<void> {
-    this.#cancel?.();
-    await this.#running;
+    await this.#task.stop();
     if (this.#lease === undefined) return;
     await this.#options.client.leaseRevoke(this.#lease);
     await this.#publish();

@@ -6,6 +6,7 @@ import type { Lease } from '../../api/types/coordination-v1.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import { identityLease, isAbandoned } from './identity-lease.ts';
 import { withReport, type StorageReport } from './storage-reports.ts';
+import { PeriodicTask } from '../bootstrap/periodic-task.ts';
 
 const periodMs = 10 * 60_000;
 const group = 'internal.apiserver.k8s.io';
@@ -26,26 +27,28 @@ export interface StorageReporterOptions {
  */
 export class StorageReporter {
   readonly #options: StorageReporterOptions;
-  #cancel: (() => void) | undefined;
+  readonly #task: PeriodicTask;
 
   constructor(options: StorageReporterOptions) {
     this.#options = options;
+    this.#task = new PeriodicTask({
+      periodMs,
+      clock: options.clock,
+      round: () => this.#round(),
+      onError: (error) => options.log.warn({ err: error }, 'could not report the storage versions'),
+    });
   }
 
   /** Resolves after the first reports are written. Rewrites them periodically, because a client may delete them. */
-  async start(): Promise<void> {
-    const { clock, log } = this.#options;
-    await this.#round();
-    this.#cancel ??= clock.every(periodMs, () => {
-      void this.#round().catch((error: unknown) => log.warn({ err: error }, 'could not report the storage versions'));
-    });
+  start(): Promise<void> {
+    return this.#task.start();
   }
 
   /** Deletes the identity Lease, so that kube-controller-manager removes this server's reports. */
   async stop(): Promise<void> {
-    this.#cancel?.();
+    await this.#task.stop();
     const { id, objects, clock } = this.#options;
-    if (this.#cancel !== undefined) await objects.remove(...leases, { ...identityLease(id, clock.nowMs()) });
+    await objects.remove(...leases, { ...identityLease(id, clock.nowMs()) });
   }
 
   async #round(): Promise<void> {
