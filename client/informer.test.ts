@@ -11,7 +11,9 @@ import { createKubeClient } from './kube-client.ts';
 import { configMaps, podGroups } from './resources.ts';
 import { eventually } from '../testing/eventually.ts';
 import { FakeApiServer, FakeStatus } from './testing/fake-api-server.ts';
-import type { KubeObject } from './types.ts';
+import type { KubeObject, ResourceClient } from './types.ts';
+import { TestClock } from '../base/testing/test-clock.ts';
+import { nextTurn } from '../base/time/slices.ts';
 
 async function start(test: Test, environment: InformerEnvironment = {}) {
   const server = new FakeApiServer([configMaps]);
@@ -256,4 +258,25 @@ void t.test('informer warns once when a failure has lasted a minute', async (tes
   informer.start();
   await eventually('five minutes have passed', () => nowMs > 300_000);
   test.strictSame(warnedAtMs, [110_000]);
+});
+
+void t.test('informer backs off while each watch ends with an ERROR event', async (test) => {
+  const clock = new TestClock();
+  let watches = 0;
+  const resource = {
+    ref: configMaps,
+    list: async () => ({ metadata: { resourceVersion: '1' }, items: [] }),
+    async *watch() {
+      watches++;
+      yield { type: 'ERROR', object: { code: 500, message: 'conversion webhook failed' } };
+    },
+  } as unknown as ResourceClient<KubeObject>;
+  const informer = new ResourceInformer(resource, {}, { clock, random: seededRandom(1) });
+  informer.start();
+  while (clock.nowMs() < 10_000) {
+    await nextTurn();
+    clock.advance(100);
+  }
+  await informer.stop();
+  test.ok(watches > 1 && watches < 10, `${watches} watches in 10 s`);
 });

@@ -160,11 +160,11 @@ export class ListWatch<T extends KubeObject> {
       for await (const { type, object } of events) {
         if (signal.aborted) return;
         heardMs = this.#clock.monotonicMs();
-        this.#backoff.reset();
         if (type === 'ERROR') {
           const { code = 500, reason = '', message = 'watch failed' } = object;
           throw new ApiError(code, reason, message, object);
         }
+        this.#backoff.reset();
         const version = object.metadata?.resourceVersion;
         const taken = type === 'BOOKMARK' ? undefined : this.#follower.event(type, object);
         if (taken !== undefined) await taken;
