@@ -1,12 +1,14 @@
 import 'reflect-metadata';
 import { webcrypto } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import { createServer } from 'node:https';
 import { createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import type { Server, TLSSocket } from 'node:tls';
 import * as x509 from '@peculiar/x509';
 import t from 'tap';
 import { createKubeClient } from './kube-client.ts';
+import { eventually } from '../testing/eventually.ts';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const validity = { notBefore: new Date('2020-01-01'), notAfter: new Date('2120-01-01') };
@@ -79,30 +81,35 @@ void t.test('client sends its certificate, and trusts only its CA', async (test)
   listener.close();
 });
 
-void t.test('after a certificate renewal, new requests use the new one and running requests continue', async (test) => {
-  const ca = await authority('ours');
-  const server = await ca.issue('CN=kube-apiserver', '02');
-  let finish = (): void => {};
-  const listener = createSecureServer({ ...server, ca: ca.pem, requestCert: true }, (request, response) => {
-    const name = String((request.socket as TLSSocket).getPeerCertificate().subject.CN);
-    if (request.url === '/slow') finish = () => void response.end(name);
-    else response.end(name);
+for (const protocol of ['h2', 'http/1.1']) {
+  void t.test(`${protocol}: new requests use a renewed certificate, and running requests continue`, async (test) => {
+    const ca = await authority('ours');
+    const server = await ca.issue('CN=kube-apiserver', '02');
+    let finish: (() => void) | undefined;
+    const options = { ...server, ca: ca.pem, requestCert: true };
+    const listener: Server = protocol === 'h2' ? createSecureServer(options) : createServer(options);
+    listener.on('request', (request: IncomingMessage, response: ServerResponse) => {
+      const name = String((request.socket as TLSSocket).getPeerCertificate().subject.CN);
+      if (request.url === '/slow') finish = () => void response.end(name);
+      else response.end(name);
+    });
+    await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+    let identity = { ca: ca.pem, ...(await ca.issue('CN=old', '03')) };
+    const client = createKubeClient({
+      servers: [`https://127.0.0.1:${(listener.address() as AddressInfo).port}`],
+      current: () => identity,
+    });
+    const slow = client.request('GET', '/slow');
+    await eventually('the slow request runs', () => finish !== undefined);
+    test.equal(await client.request('GET', '/who'), 'old');
+    identity = { ca: ca.pem, ...(await ca.issue('CN=new', '04')) };
+    test.equal(await client.request('GET', '/who'), 'new');
+    finish?.();
+    test.equal(await slow, 'old');
+    await client.close();
+    listener.close();
   });
-  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  let identity = { ca: ca.pem, ...(await ca.issue('CN=old', '03')) };
-  const client = createKubeClient({
-    servers: [`https://127.0.0.1:${(listener.address() as AddressInfo).port}`],
-    current: () => identity,
-  });
-  const slow = client.request('GET', '/slow');
-  test.equal(await client.request('GET', '/who'), 'old');
-  identity = { ca: ca.pem, ...(await ca.issue('CN=new', '04')) };
-  test.equal(await client.request('GET', '/who'), 'new');
-  finish();
-  test.equal(await slow, 'old');
-  await client.close();
-  listener.close();
-});
+}
 
 void t.test('a stalled TLS handshake is retried on the same server if there is no other', async (test) => {
   const ca = await authority('ours');

@@ -141,7 +141,7 @@ export interface ClientConfig extends ClientPem {
   /** the URLs of the API servers; if one is unreachable, the client tries the next */
   readonly servers: readonly string[];
   /**
-   * returns the current certificates. It must return the same object until they change. With HTTP/2, changed
+   * returns the current certificates. It must return the same object until they change. Changed
    * certificates take effect at the next request
    */
   readonly current?: () => ClientPem;

@@ -10,64 +10,35 @@ import type { ClientConfig } from '../types.ts';
 const requestConnectionsMax = 16;
 const watchConnectionsMax = 256;
 
-function connectorFor(config: ClientConfig, context: () => SecureContext): buildConnector.connector {
-  const common = {
-    timeout: connectTimeoutMs,
-    keepAlive: true,
-    ...(config.tlsServerName === undefined ? {} : expectServerName(config.tlsServerName)),
-    ...(config.insecureSkipTlsVerify ? { rejectUnauthorized: false } : {}),
-  };
-  let connect: buildConnector.connector | undefined;
-  return (options, callback) => {
-    try {
-      connect ??= buildConnector({ ...common, ...(options.protocol === 'https:' && { secureContext: context() }) });
-    } catch (error) {
-      callback(error as Error, null);
-      return;
-    }
-    connect(options, callback);
-  };
-}
-
 const commonOptions = { pipelining: 1, keepAliveTimeout: keepAliveMs, headersTimeout: 0, bodyTimeout: 0 };
 
-/** Tunnels through the proxy. TLS is end-to-end with the server. */
-function throughProxy(
-  uri: string,
-  config: ClientConfig,
-  context: () => SecureContext,
-  connections: number,
-): ProxyAgent {
-  const { tlsServerName, insecureSkipTlsVerify } = config;
-  const requestTls = {
-    timeout: connectTimeoutMs,
-    secureContext: context(),
-    ...(tlsServerName !== undefined && expectServerName(tlsServerName)),
-    ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
-  };
-  return new ProxyAgent({ ...commonOptions, uri, requestTls, connections });
+interface Pools {
+  /** undefined without TLS */
+  readonly context: SecureContext | undefined;
+  readonly requests: Dispatcher;
+  readonly watches: Dispatcher;
 }
 
 /** Connections to a server that only supports HTTP/1.1, or is behind a proxy. Each handles one request at a time. */
 export class Http1Connections {
   readonly #origin: string;
-  readonly #requests: Dispatcher;
-  readonly #watches: Dispatcher;
+  readonly #config: ClientConfig;
+  readonly #context: () => SecureContext;
+  /** the current pools, and replaced ones that still have running requests */
+  readonly #open = new Set<Dispatcher>();
+  #current: Pools | undefined;
+  #isClosed = false;
 
   constructor(url: string, config: ClientConfig, context: () => SecureContext) {
     this.#origin = new URL(url).origin;
-    const connect = connectorFor(config, context);
-    const { proxyUrl } = config;
-    const open = (connections: number): Dispatcher =>
-      proxyUrl === undefined
-        ? new Pool(this.#origin, { ...commonOptions, connect, connections })
-        : throughProxy(proxyUrl, config, context, connections);
-    this.#requests = open(requestConnectionsMax);
-    this.#watches = open(watchConnectionsMax);
+    this.#config = config;
+    this.#context = context;
   }
 
   async send(request: HttpRequest, isWatch: boolean): Promise<HttpAnswer> {
-    const { statusCode, headers, body } = await (isWatch ? this.#watches : this.#requests).request({
+    if (this.#isClosed) throw new Error('the client is closed');
+    const { watches, requests } = this.#pools();
+    const { statusCode, headers, body } = await (isWatch ? watches : requests).request({
       ...request,
       origin: this.#origin,
     });
@@ -75,6 +46,34 @@ export class Http1Connections {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#requests.destroy(), this.#watches.destroy()]);
+    this.#isClosed = true;
+    await Promise.all(Array.from(this.#open, (pool) => pool.destroy()));
+  }
+
+  /** After a certificate renewal, opens new pools. The old ones close when their requests have ended. */
+  #pools(): Pools {
+    const context = this.#origin.startsWith('https:') ? this.#context() : undefined;
+    if (this.#current !== undefined && this.#current.context === context) return this.#current;
+    for (const pool of this.#open) pool.close(() => this.#open.delete(pool));
+    const requests = this.#openPool(context, requestConnectionsMax);
+    const watches = this.#openPool(context, watchConnectionsMax);
+    return (this.#current = { context, requests, watches });
+  }
+
+  /** With a proxy, the connections are tunnels, and TLS is end-to-end with the server. */
+  #openPool(secureContext: SecureContext | undefined, connections: number): Dispatcher {
+    const { proxyUrl, tlsServerName, insecureSkipTlsVerify } = this.#config;
+    const connect = {
+      timeout: connectTimeoutMs,
+      secureContext,
+      ...(tlsServerName !== undefined && expectServerName(tlsServerName)),
+      ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
+    };
+    const pool =
+      proxyUrl === undefined
+        ? new Pool(this.#origin, { ...commonOptions, connect: buildConnector(connect), connections })
+        : new ProxyAgent({ ...commonOptions, uri: proxyUrl, requestTls: connect, connections });
+    this.#open.add(pool);
+    return pool;
   }
 }
