@@ -113,7 +113,7 @@ export function readKubeconfig(path: string): Kubeconfig {
         'client-key': full(user?.['client-key']),
         tokenFile: full(user?.tokenFile),
         ...(user?.['auth-provider'] && { 'auth-provider': { ...user['auth-provider'], file: path } }),
-        ...(user?.exec && { exec: { ...user.exec, command: resolveCommand(user.exec.command, path) } }),
+        ...(user?.exec?.command && { exec: { ...user.exec, command: resolveCommand(user.exec.command, path) } }),
       },
     })),
   };
@@ -158,6 +158,7 @@ export function connectionOf(
   const failUser = (what: string): never => fail(`user "${context.user ?? ''}": ${what}`);
   if (!allowsPrograms && (exec || provider))
     failUser('this command cannot log in by exec or auth-provider; use a client certificate or a token');
+  if (exec && !exec.command) failUser('exec needs a command');
   if (exec && provider) failUser('exec and auth-provider are mutually exclusive');
   const pem = (data: string | undefined, file: string | undefined): string | undefined => {
     if (data !== undefined && data !== '') return Buffer.from(data, 'base64').toString('utf8');

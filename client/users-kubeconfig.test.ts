@@ -84,3 +84,16 @@ void t.test('a kubeconfig loads even if some of its entries have only a name', a
   writeFileSync(file, kubeconfig('', {}, { clusters, users: [{ name: 'u' }] }));
   t.strictSame(loadKubeconfig(file).servers, ['https://h:1']);
 });
+
+void t.test('a credential plugin without a command fails only the contexts that use it', (t) => {
+  const file = join(folder(t), 'config');
+  const users = [
+    { name: 'u', user: { token: 't' } },
+    { name: 'other', user: { exec: {} } },
+  ];
+  writeFileSync(file, kubeconfig('https://a', {}, { users }));
+  t.equal(loadUsersCluster([file], undefined, {}).config.token, 't');
+  writeFileSync(file, kubeconfig('https://a', { exec: {} }));
+  t.throws(() => loadUsersCluster([file], undefined, {}), /user "u": exec needs a command/);
+  t.end();
+});
