@@ -43,7 +43,6 @@ export interface ConfiguredAuthorizerOptions {
 export class ConfiguredAuthorizer implements Authorizer {
   readonly #options: ConfiguredAuthorizerOptions;
   #settings: readonly AuthorizerSetting[] = [];
-  #authorizers: readonly Authorizer[] = [];
   #union = new UnionAuthorizer([]);
 
   constructor(options: ConfiguredAuthorizerOptions) {
@@ -53,11 +52,9 @@ export class ConfiguredAuthorizer implements Authorizer {
   #current(): UnionAuthorizer {
     const settings = this.#options.settings();
     if (settings !== this.#settings) {
-      this.close();
       this.#settings = settings;
-      this.#authorizers = settings.map((setting) => this.#authorizerOf(setting));
       this.#union = new UnionAuthorizer(
-        this.#authorizers,
+        settings.map((setting) => this.#authorizerOf(setting)),
         settings.map(({ name }) => name),
       );
     }
@@ -73,9 +70,5 @@ export class ConfiguredAuthorizer implements Authorizer {
 
   authorize(user: User, info: RequestInfo): Promise<Decision> {
     return this.#current().authorize(user, info);
-  }
-
-  close(): void {
-    for (const authorizer of this.#authorizers) if (authorizer instanceof WebhookAuthorizer) authorizer.close();
   }
 }

@@ -449,18 +449,16 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
         return { url: `${outside.url}/access`, ca: outside.ca };
       },
     );
-  const authorizerOf = (settings: AuthorizerSetting[]): ConfiguredAuthorizer => {
+  const authorizerOf = (settings: AuthorizerSetting[], current = () => settings): ConfiguredAuthorizer => {
     const rbac = new RbacAuthorizer(new StoredPolicySource(new FakeStore()));
-    const authorizer = new ConfiguredAuthorizer({
-      settings: () => settings,
+    return new ConfiguredAuthorizer({
+      settings: current,
       rbac,
       nodePaths: { has: () => Promise.resolve(false) },
       nowMs,
       egress: new Egress(),
       log: silentLog,
     });
-    t.teardown(() => authorizer.close());
-    return authorizer;
   };
   const jane = { name: 'jane', groups: ['a'], uid: '1' };
   const pods = requestInfo({ resource: 'pods', verb: 'list', namespace: 'x' });
@@ -485,6 +483,9 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
     { allowed: false, denied: true, reason: 'never' },
     'a denial stops the authorizer chain',
   );
+  const reloading = authorizerOf([], () => configuration({}, { type: 'AlwaysAllow', name: 'all' }));
+  const [beforeReload] = await Promise.all([reloading.authorize(jane, pods), reloading.authorize(jane, pods)]);
+  t.equal(beforeReload.allowed, false, 'a reload of the configuration lets running calls finish');
 
   outside.answers.set('/access', () => ({ status: { allowed: false } }));
   const undecided = authorizerOf(configuration({}, { type: 'AlwaysAllow', name: 'all' }));

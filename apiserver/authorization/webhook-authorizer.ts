@@ -128,8 +128,4 @@ export class WebhookAuthorizer implements Authorizer {
     };
     return decisionOf(await withBackoff(() => this.#client.ask(target, review, timeoutMs)));
   }
-
-  close(): void {
-    this.#client.close();
-  }
 }
