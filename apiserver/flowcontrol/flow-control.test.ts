@@ -27,6 +27,8 @@ void t.test('the first matching schema classifies a request', (t) => {
   const cases: [string, string, string[], Parameters<typeof requestInfo>[0], string][] = [
     ['an administrator', 'admin', ['system:masters', authenticated], pods, 'exempt'],
     ['a probe', 'system:anonymous', ['system:unauthenticated'], { path: '/readyz', verb: 'get' }, 'probes'],
+    ['a probe of one check', 'jane', [authenticated], { path: '/readyz/etcd', verb: 'get' }, 'probes'],
+    ['a longer path', 'jane', [authenticated], { path: '/readyzz', verb: 'get' }, 'global-default'],
     [
       'a node that patches its own status',
       'system:node:a',

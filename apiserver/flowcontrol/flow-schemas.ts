@@ -30,11 +30,9 @@ function matchesResource(rule: ResourcePolicyRule, info: RequestInfo): boolean {
   return info.namespace === '' ? rule.clusterScope === true : has(rule.namespaces, info.namespace);
 }
 
+/** As in Kubernetes, a pattern also matches the paths below it, with or without a final star. */
 const matchesPath = (patterns: readonly string[], path: string): boolean =>
-  patterns.some(
-    (pattern) =>
-      pattern === '*' || pattern === path || (pattern.endsWith('/*') && path.startsWith(pattern.slice(0, -1))),
-  );
+  patterns.some((pattern) => pattern === '*' || pattern === path || path.startsWith(pattern.replace(/\/?\*?$/, '/')));
 
 function matchesRule(rule: PolicyRulesWithSubjects, user: User, info: RequestInfo): boolean {
   if (!rule.subjects.some((subject) => matchesSubject(subject, user))) return false;
