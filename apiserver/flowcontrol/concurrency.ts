@@ -42,6 +42,7 @@ const bisectionSteps = 40;
 
 /**
  * Distributes the seats by demand: each level gets the same fraction of its demand, within its limits.
+ * A level lends only the nominal seats that it does not need.
  *
  *     nominal 10, wants 2, min 5, max 20  →  5
  *     nominal 10, wants 30, min 5, max 20 →  15
@@ -50,7 +51,7 @@ export function allocateSeats(levels: readonly SeatDemand[]): number[] {
   const total = levels.reduce((sum, { nominal }) => sum + nominal, 0);
   const at = (fraction: number): number[] =>
     levels.map(({ demand, min, max, nominal }) =>
-      Math.min(max, Math.max(min, fraction * Math.max(demand, min, nominal / 100))),
+      Math.min(max, Math.max(min, Math.min(demand, nominal), fraction * Math.max(demand, min, nominal / 100))),
     );
   const sumAt = (fraction: number): number => at(fraction).reduce((sum, seats) => sum + seats, 0);
   let low = 0;

@@ -3,6 +3,7 @@ import { seededRandom } from '../../base/random.ts';
 import { TestClock } from '../../base/testing/test-clock.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import { PriorityLevel } from './priority-level.ts';
+import { allocateSeats } from './concurrency.ts';
 
 const limitResponse = { type: 'Queue', queuing: { queues: 128, handSize: 4, queueLengthLimit: 50 } };
 const configuration = { metadata: { name: 'l' }, spec: { type: 'Limited', limited: { limitResponse } } };
@@ -33,4 +34,30 @@ void t.test('quiet clients are served during an overload, whoever overloaded the
     }
   }
   t.strictSame(refused, []);
+});
+
+void t.test('a level gets back the seats that it has lent, however much the others demand', (t) => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 20; round++) {
+    const levels = Array.from({ length: 5 }, () => {
+      const nominal = 1 + random.below(200);
+      return { nominal, min: random.below(nominal), max: 1000, demand: random.below(10 ** random.below(5)) };
+    });
+    const seats = allocateSeats(levels);
+    t.strictSame(
+      levels.filter(({ nominal, demand }, i) => seats[i]! < Math.min(nominal, demand)),
+      [],
+    );
+  }
+  t.end();
+});
+
+void t.test('a refused request counts as demand, so that a level without queues gets its seats back', async (t) => {
+  const rejecting = { spec: { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } } };
+  const level = new PriorityLevel(rejecting, new TestClock());
+  level.reconfigure(rejecting, { nominal: 4, min: 0, max: 4 });
+  level.seats = 0;
+  const { signal } = new AbortController();
+  t.equal(await level.wait({ flow: 'f', schema: 's', seats: 1, waitMsMax: 1, signal }), 'concurrency-limit');
+  t.equal(level.takePeakSeats(), 1);
 });

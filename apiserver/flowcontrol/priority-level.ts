@@ -161,6 +161,8 @@ export class PriorityLevel {
   wait(request: SeatRequest): Promise<(() => void) | Rejection> {
     const { limitResponse } = this.#configuration.spec?.limited ?? {};
     const queuing = limitResponse?.queuing;
+    // refused requests count too, or a level without queues would never get back the seats that it has lent
+    this.#peakSeats = Math.max(this.#peakSeats, this.#demand() + request.seats);
     if (limitResponse?.type !== 'Queue' || this.#queues.length === 0) return this.#rejected('concurrency-limit');
     const hand = dealHand(request.flow, this.#queues.length, queuing?.handSize ?? 8);
     const queue = this.#shortest(hand);
@@ -221,7 +223,6 @@ export class PriorityLevel {
       request.signal.addEventListener('abort', onAbort, { once: true });
       queue.waiting.push(waiting);
       this.counts.waitingRequests++;
-      this.#peakSeats = Math.max(this.#peakSeats, this.#demand());
       this.#dispatch();
     });
   }
