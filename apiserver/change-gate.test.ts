@@ -32,6 +32,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   const lease = { metadata: { name: 'operator' }, spec: { holderIdentity: 'me' } };
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
   t.equal((await admin.request('POST', leases, { body: lease })).status, 201, 'Leases can be written');
+  t.equal((await admin.request('POST', '/apis/example.com/v1/leases', { body: lease })).status, 409, 'no custom ones');
   t.equal((await admin.request('GET', configMaps)).status, 200);
 
   const written = version + 1; // the Lease stands in for the writes of a restore

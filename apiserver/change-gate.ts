@@ -32,7 +32,7 @@ const changesObjects = (info: RequestInfo): boolean =>
   changingVerbs.has(info.verb) &&
   !isLongRunning(info) &&
   info.subresource !== 'token' &&
-  info.resource !== 'leases' &&
+  !(info.group === 'coordination.k8s.io' && info.resource === 'leases') &&
   !unstoredGroups.has(info.group);
 
 const newRestoreConflict = (): StatusError =>

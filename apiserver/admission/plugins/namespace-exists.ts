@@ -1,6 +1,7 @@
 import { newNotFound } from '../../../api/meta/status.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+import { isNamespaceObject } from '../matching.ts';
 
 const resource = { group: '', resource: 'namespaces' };
 
@@ -8,7 +9,7 @@ const resource = { group: '', resource: 'namespaces' };
 export const namespaceExists = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceExists',
   async validate({ namespace, entry }) {
-    if (namespace === '' || entry.info.resource === 'namespaces') return;
+    if (namespace === '' || isNamespaceObject(entry)) return;
     if ((await store.get('', 'namespaces', '', namespace)) === undefined) throw newNotFound(resource, namespace);
   },
 });
@@ -17,7 +18,7 @@ export const namespaceExists = (store: ObjectStore): AdmissionPlugin => ({
 export const namespaceAutoProvision = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceAutoProvision',
   async mutate({ operation, namespace, entry, dryRun }) {
-    if (operation !== 'CREATE' || dryRun || namespace === '' || entry.info.resource === 'namespaces') return;
+    if (operation !== 'CREATE' || dryRun || namespace === '' || isNamespaceObject(entry)) return;
     if ((await store.get('', 'namespaces', '', namespace)) !== undefined) return;
     const made = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
     await store.ensure('', 'namespaces', made);

@@ -3,6 +3,7 @@ import type { Namespace } from '../../../api/types/core-v1.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+import { isNamespaceObject } from '../matching.ts';
 
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
@@ -22,7 +23,7 @@ export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
     throw refusal;
   },
   validate({ operation, entry, name }) {
-    if (operation !== 'DELETE' || entry.info.resource !== 'namespaces' || !immortal.has(name)) return;
+    if (operation !== 'DELETE' || !isNamespaceObject(entry) || !immortal.has(name)) return;
     throw newForbidden(groupResourceOf(entry), name, 'this namespace may not be deleted');
   },
 });

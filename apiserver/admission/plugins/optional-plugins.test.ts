@@ -13,6 +13,7 @@ import { podNodeSelector } from './pod-node-selector.ts';
 import { podResizeValidator } from './pod-resize-validator.ts';
 import { podTopologyLabels } from './pod-topology-labels.ts';
 import { admissionRequest, admit } from '../testing/admission-request.ts';
+import { namespaceLifecycle } from './namespace-lifecycle.ts';
 
 const pod = (spec: object = {}) => ({ metadata: { name: 'p' }, spec: { containers: [{ name: 'c' }], ...spec } });
 const storeWith = (resource: string, ...objects: KubeObject[]): FakeStore => {
@@ -140,4 +141,15 @@ void t.test('PodResizeValidator refuses a resize that exceeds the node’s alloc
     message: `pods "p" is forbidden: node didn't have enough allocatable resources: cpu, requested: 3000, allocatable: 2000`,
     status: { details: { causes: [{ reason: 'NodeCapacity' }] } },
   });
+});
+
+void t.test('a custom resource with the plural `namespaces` is not treated as a Namespace', async (t) => {
+  const { entry, ...parts } = admissionRequest('configmaps', { metadata: { name: 'default' } });
+  const info = { ...entry.info, group: 'example.com', resource: 'namespaces' };
+  const request = { ...parts, entry: { ...entry, info } };
+  const store = new FakeStore();
+  await t.resolves(admit(namespaceLifecycle(store), { ...request, operation: 'DELETE' }));
+  await t.rejects(admit(namespaceExists(store), request), { code: 404 });
+  await admit(namespaceAutoProvision(store), request);
+  t.ok(await store.get('', 'namespaces', '', 'default'));
 });

@@ -3,7 +3,7 @@ import type { OwnerReference } from '../../../api/types/meta-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
-import { refusal } from '../admission.ts';
+import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
 const accessCheck = (more: Partial<RequestInfo>): RequestInfo => ({
@@ -45,7 +45,7 @@ export const ownerReferencesPermissionEnforcement = (store: ObjectStore, authori
   async validate(request) {
     const { operation, object, old, user, entry, namespace, name, subresource } = request;
     if (operation === 'DELETE' || object === undefined || user === undefined) return;
-    if (entry.info.resource === 'pods' && subresource === 'status') return;
+    if (isFor(request, '', 'pods') && subresource === 'status') return;
     if (semanticEqual(object.metadata?.ownerReferences, old?.metadata?.ownerReferences)) return;
     const { group, version, resource } = entry.info;
     if (operation === 'UPDATE') {
