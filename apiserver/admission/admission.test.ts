@@ -2,6 +2,9 @@ import t from 'tap';
 import { AdmissionChain } from '../objects/admission-chain.ts';
 import { type AdmissionPlugin } from '../objects/admission-plugin.ts';
 import { admissionRequest } from './testing/admission-request.ts';
+import { FakeStore } from '../testing/fake-context.ts';
+import { Authorization } from './evaluation.ts';
+import { selectorsMatch } from './matching.ts';
 
 void t.test('AdmissionChain calls, in order, the plugins that apply to the resource', async (t) => {
   const seen: string[] = [];
@@ -35,4 +38,31 @@ void t.test('AdmissionChain calls, in order, the plugins that apply to the resou
     'b changes configmaps',
     'b checks configmaps',
   ]);
+});
+
+void t.test('a namespaceSelector applies to a new Namespace, also to one with a generated name', async (t) => {
+  const selectors = { namespaceSelector: { matchLabels: { team: 'a' } } };
+  for (const naming of [{ name: 'test' }, { generateName: 'test-' }]) {
+    for (const team of ['a', 'b']) {
+      const request = admissionRequest('namespaces', { metadata: { ...naming, labels: { team } } });
+      t.equal(await selectorsMatch(selectors, request, new FakeStore()), team === 'a');
+    }
+  }
+});
+
+void t.test('a check in CEL passes its selectors to the authorizer, and returns its error', async (t) => {
+  const authorization = new Authorization(
+    {
+      authorize: (_, info) => ({
+        allowed: false,
+        reason: `${info.fieldSelector} ${info.labelSelector}`,
+        error: 'down',
+      }),
+    },
+    undefined,
+  );
+  const pods = { group: '', resource: 'pods', subresource: '', namespace: '', name: '', verb: 'list' };
+  const check = { ...pods, fieldSelector: 'spec.nodeName=n', labelSelector: 'a=b', serviceAccount: undefined };
+  const result = await authorization.settle(() => authorization.check(check));
+  t.strictSame(result, { allowed: false, reason: 'spec.nodeName=n a=b', error: 'down' });
 });

@@ -39,8 +39,8 @@ const infoOf = (check: Check): RequestInfo => {
     const none = { group: '', version: '', resource: '', subresource: '', namespace: '', name: '' };
     return { isResourceRequest: false, verb: check.verb, path: check.path, ...none };
   }
-  const { group, resource, subresource, namespace, name, verb } = check;
-  return { isResourceRequest: true, verb, path: '', group, version: '*', resource, subresource, namespace, name };
+  const { serviceAccount: _, ...attributes } = check;
+  return { isResourceRequest: true, path: '', version: '*', ...attributes };
 };
 
 const userOf = (check: Check, user: User): User => {
@@ -74,8 +74,12 @@ export class Authorization {
 
   async #ask(key: string, check: Check): Promise<void> {
     try {
-      const { allowed, reason } = await this.#authorizer.authorize(userOf(check, this.#user), infoOf(check));
-      this.#answers.set(key, { allowed, reason, error: '' });
+      const {
+        allowed,
+        reason,
+        error = '',
+      } = await this.#authorizer.authorize(userOf(check, this.#user), infoOf(check));
+      this.#answers.set(key, { allowed, reason, error });
     } catch (error) {
       this.#answers.set(key, { allowed: false, reason: '', error: error instanceof Error ? error.message : '' });
     }

@@ -85,7 +85,7 @@ const namespaceMatches = async (
   request: AdmissionRequest,
   store: ObjectStore,
 ): Promise<boolean> => {
-  if (namespaceOf(request) === '' || isEmptySelector(selector)) return true;
+  if ((request.namespace === '' && !isNamespaceObject(request.entry)) || isEmptySelector(selector)) return true;
   return matcherOfSelector(selector).matches(await namespaceLabels(request, store));
 };
 
