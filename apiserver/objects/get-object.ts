@@ -25,5 +25,6 @@ async function read(place: ObjectPlace, resourceVersion: number | undefined): Pr
   if (resourceVersion > 0 && !(await store.cache.waitFor(resourceVersion, freshnessTimeoutMs))) {
     throw newTooLargeResourceVersion(String(resourceVersion), String(store.cache.revision));
   }
-  return store.cache.get(key);
+  // the cache lacks objects that it cannot decrypt, but they must not look deleted
+  return store.cache.unreadable(key) === undefined ? store.cache.get(key) : store.read(key);
 }

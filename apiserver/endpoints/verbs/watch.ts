@@ -4,6 +4,7 @@ import { Slices } from '../../../base/time/slices.ts';
 import {
   newExpired,
   newNotAcceptable,
+  newStorageReadError,
   newTooLargeResourceVersion,
   type StatusError,
 } from '../../../api/meta/status.ts';
@@ -16,7 +17,7 @@ import { offeredProtocols } from '../../streams/web-sockets.ts';
 import { canGzipChunks, gzipChunk } from './gzip-chunk.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { listOptions, type ListOptions } from '../request-options.ts';
-import { keyOf } from '../../registry/resource-names.ts';
+import { groupResourceOf, keyOf } from '../../registry/resource-names.ts';
 import { listPrefix, type ResourceRequest } from '../resource-request.ts';
 import { WatchFrames, type EventType } from './watch-frames.ts';
 import { WatchStream, type Frame } from './watch-stream.ts';
@@ -48,6 +49,7 @@ export async function watch(request: ResourceRequest): Promise<void> {
   }
   const options = listOptions(ctx, entry);
   await prepare(request, options);
+  if (options.sendInitialEvents === true) checkReadable(request);
   const frames = new WatchFrames(ctx, entry, form, services.printer, () => services.clock.nowMs());
   const protocols = offeredProtocols(ctx);
   const socket = protocols && (await watchOverWebSocket(ctx, protocols, frames.isProtobuf));
@@ -111,6 +113,15 @@ async function prepare({ storage }: ResourceRequest, options: ListOptions): Prom
   if (!(await cache.waitFor(atLeast, freshnessTimeoutMs))) {
     throw newTooLargeResourceVersion(String(resourceVersion), String(cache.revision));
   }
+}
+
+/** Refuses a streamed list that would lack unreadable objects, because its client would take them for deleted. */
+function checkReadable(request: ResourceRequest): void {
+  const prefix = listPrefix(request);
+  const watched = watchedKey(request);
+  const { values = [] } = request.storage.store.cache.unreadable(prefix) ?? {};
+  const missing = values.filter(({ key }) => watched === undefined || key === watched);
+  if (missing.length > 0) throw newStorageReadError(groupResourceOf(request.entry), prefix, missing);
 }
 
 function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start | { error: StatusError } {

@@ -158,7 +158,8 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.teardown(() => other.stop());
     const message =
       /unable to transform key "\/registry\/secrets\/default\/a": no matching key was found for the provided AES/;
-    for (const asked of [`${path}/a`, path]) {
+    const streamed = `${path}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&timeoutSeconds=1`;
+    for (const asked of [`${path}/a`, `${path}/a?resourceVersion=0`, path, streamed]) {
       const answer = await other.admin.request('GET', asked);
       t.equal(answer.status, 500);
       t.match(answer.json['message'], message);
