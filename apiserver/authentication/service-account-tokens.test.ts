@@ -2,7 +2,7 @@ import { createHmac, createPrivateKey, createPublicKey, generateKeyPairSync, sig
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { signToken } from '../../base/crypto/json-web-token.ts';
-import { FakeStore } from '../testing/fake-context.ts';
+import { fakeContext, FakeStore } from '../testing/fake-context.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
 
 const pem = (type: 'rsa' | 'ec'): string =>
@@ -260,3 +260,11 @@ void t.test(
     t.hasStrict(await after.authenticateToken(tokenOf(await before.mint({}, 'n', 's'))), { uid: 'u1' });
   },
 );
+
+void t.test('the URL of the keys has no double slash if the issuer ends with a slash', async (t) => {
+  const issuers = ['https://a.test/'];
+  const [discovery] = new ServiceAccountTokens({ store: new FakeStore(), nowMs: () => start, issuers }).routes();
+  const ctx = fakeContext();
+  await discovery?.handle(ctx);
+  t.hasStrict(JSON.parse(ctx.reply.body), { issuer: 'https://a.test/', jwks_uri: 'https://a.test/openid/v1/jwks' });
+});

@@ -1,5 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject, randomUUID } from 'node:crypto';
 import { rfc3339 } from '../../base/clock.ts';
+import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { type FieldError, invalid } from '../../api/meta/field-error.ts';
 import { newBadRequest, newConflict, newInvalid, newNotFound } from '../../api/meta/status.ts';
 import type { BoundObjectReference, TokenRequestSpec } from '../../api/types/authentication-v1.ts';
@@ -239,7 +240,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     }));
     const configuration = {
       issuer: this.#issuer,
-      jwks_uri: this.#options.jwksUri ?? `${this.#issuer}${jwksPath}`,
+      jwks_uri: this.#options.jwksUri ?? `${withoutTrailingSlashes(this.#issuer)}${jwksPath}`,
       response_types_supported: ['id_token'],
       subject_types_supported: ['public'],
       id_token_signing_alg_values_supported: [...new Set(keys.map((key) => key.alg))],
