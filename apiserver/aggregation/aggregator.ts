@@ -21,7 +21,7 @@ import { ApiProxy } from './proxy.ts';
 import { RemoteConnections, userHeaders } from './remote-connections.ts';
 import { documentUrlOf, resourcesOf } from './remote-discovery.ts';
 import { RemoteServices, type RemoteService } from './remote-services.ts';
-import { endpointsOf, NoEndpoint } from './service-endpoint.ts';
+import { firstEndpoints, NoEndpoint, randomEndpoint } from './service-endpoint.ts';
 
 const group = 'apiregistration.k8s.io';
 const resource = 'apiservices';
@@ -195,7 +195,7 @@ export class Aggregator {
   /** Reads the server's OpenAPI index. After a failure, the last known URL stays. */
   async #documentUrl(remote: RemoteService): Promise<string | undefined> {
     try {
-      const [host = ''] = await endpointsOf(this.#options.store, this.#options.egress, remote);
+      const host = await randomEndpoint(this.#options.store, this.#options.egress, remote);
       const { code, text } = await this.#get(remote, `https://${host}/openapi/v3`);
       if (code === 404) return undefined;
       if (code === 200) return documentUrlOf(remote, JSON.parse(text));
@@ -239,7 +239,7 @@ export class Aggregator {
     });
     try {
       // one working endpoint is enough, because the pods of a dead node stay ready for a while
-      const hosts = await endpointsOf(store, egress, remote, checkedEndpointsMax);
+      const hosts = await firstEndpoints(store, egress, remote, checkedEndpointsMax);
       const resources = await Promise.any(hosts.map((host) => this.#discover(remote, host)));
       return {
         condition: { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' },

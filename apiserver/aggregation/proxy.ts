@@ -9,7 +9,7 @@ import { passUpgrade } from '../streams/pass-upgrade.ts';
 import { requestTimeoutMsDefault } from '../request/request-deadline.ts';
 import { userHeaders, type RemoteConnections } from './remote-connections.ts';
 import type { RemoteService } from './remote-services.ts';
-import { endpointsOf, NoEndpoint } from './service-endpoint.ts';
+import { NoEndpoint, randomEndpoint } from './service-endpoint.ts';
 
 /** the timeout for the response to an upgrade request */
 const answerTimeoutMs = 30_000;
@@ -45,7 +45,7 @@ export class ApiProxy {
       return;
     }
     try {
-      const [host = ''] = await endpointsOf(store, egress, service);
+      const host = await randomEndpoint(store, egress, service);
       const uri = ctx.uri ?? ctx.info.path;
       const url = `https://${host}${uri}`;
       if (ctx.upgrade !== undefined) {

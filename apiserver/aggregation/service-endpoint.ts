@@ -4,7 +4,7 @@ import { systemRandom } from '../../base/random.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { Egress } from '../egress/egress.ts';
-import { callableEndpoint, readyEndpoints, slicesOf } from '../egress/service-endpoints.ts';
+import { callableEndpoint, readyEndpoints, slicesOf, type ReadyEndpoint } from '../egress/service-endpoints.ts';
 import type { RemoteService } from './remote-services.ts';
 
 /**
@@ -22,14 +22,14 @@ export class NoEndpoint extends Error {
 const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /**
- * Returns `host:port` of a random ready endpoint, or of up to `countMax` of the first ones. Throws NoEndpoint, or
- * DialRefused if `egress` forbids all ready endpoints.
+ * Returns `host:port` of the ready endpoints at the indexes that `pick` returns. Throws NoEndpoint, or DialRefused if
+ * `egress` forbids all ready endpoints.
  */
-export async function endpointsOf(
+async function endpointsOf(
   store: ObjectStore,
   egress: Egress,
-  { namespace, service: name, port }: Pick<RemoteService, 'namespace' | 'service' | 'port'>,
-  countMax?: number,
+  { namespace, service: name, port }: RemoteService,
+  pick: (ready: readonly ReadyEndpoint[]) => number[],
 ): Promise<string[]> {
   const service = (await store.get('', 'services', namespace, name)) as unknown as Service | undefined;
   if (service === undefined) {
@@ -47,8 +47,7 @@ export async function endpointsOf(
   }
   const portName = known.name ?? '';
   const ready = readyEndpoints(slices, portName);
-  const starts = countMax ? [...ready.keys()].slice(0, countMax) : [systemRandom.below(Math.max(1, ready.length))];
-  const chosen = await Promise.all(starts.map((start) => callableEndpoint(ready, namespace, egress, start)));
+  const chosen = await Promise.all(pick(ready).map((start) => callableEndpoint(ready, namespace, egress, start)));
   const hosts = chosen.flatMap((one) => (one ? hostPort(one.host, one.port) : []));
   if (hosts.length === 0) {
     const message = `endpointslices for service/${name} in "${namespace}" have no addresses with port name "${portName}"`;
@@ -56,3 +55,15 @@ export async function endpointsOf(
   }
   return [...new Set(hosts)];
 }
+
+export async function randomEndpoint(store: ObjectStore, egress: Egress, remote: RemoteService): Promise<string> {
+  const [host = ''] = await endpointsOf(store, egress, remote, ({ length }) => [systemRandom.below(length || 1)]);
+  return host;
+}
+
+export const firstEndpoints = (
+  store: ObjectStore,
+  egress: Egress,
+  remote: RemoteService,
+  countMax: number,
+): Promise<string[]> => endpointsOf(store, egress, remote, (ready) => [...ready.keys()].slice(0, countMax));
