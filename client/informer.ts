@@ -166,7 +166,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
 
   start(): void {
     this.#running ??= this.#listWatch.run(this.#abort.signal);
-    this.#stopReporting ??= this.#resource.tellSeen?.(() => this.#listWatch.seen);
+    this.#stopReporting ??= this.#resource.trackSeenVersion?.(() => this.#listWatch.seen);
   }
 
   /** Resolves after the first list; rejects if the informer stops first. */

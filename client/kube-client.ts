@@ -46,11 +46,11 @@ export function createKubeClient(config: ClientConfig, clock: Clock = systemCloc
 }
 
 function clientOf(transport: Transport, scope: AbortSignal | undefined, close: () => Promise<void>): KubeClient {
-  const holds = new Set<{ readonly seen: number }>();
-  const seenMax = (): number => Math.min(...Array.from(holds, ({ seen }) => seen));
+  const pins = new Set<{ readonly seen: number }>();
+  const pinnedVersion = (): number => Math.min(...Array.from(pins, ({ seen }) => seen));
   return {
     resource: <T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options: ResourceOptions = {}) =>
-      new RestResource<T>(transport, ref, options, scope, seenMax),
+      new RestResource<T>(transport, ref, options, scope, pinnedVersion),
     async request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R> {
       const text = body === undefined ? undefined : goJson(body);
       return (await transport.request({
@@ -59,7 +59,7 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
         body: text,
         accept,
         signals: [scope, signal],
-        seenMax: seenMax(),
+        pinnedVersion: pinnedVersion(),
       })) as R;
     },
     stream: (path, signal) =>
@@ -70,9 +70,9 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
       return clientOf(transport, signal, async () => {});
     },
     holdSeen() {
-      const hold = { seen: transport.seen };
-      holds.add(hold);
-      return () => void holds.delete(hold);
+      const pin = { seen: transport.seen };
+      pins.add(pin);
+      return () => void pins.delete(pin);
     },
     close,
   };
@@ -83,16 +83,16 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   readonly #transport: Transport;
   readonly #accept: { object?: string; list?: string };
   readonly #scope: AbortSignal | undefined;
-  readonly #seenMax: () => number;
+  readonly #pinnedVersion: () => number;
 
   constructor(
     transport: Transport,
     ref: ResourceRef,
     options: ResourceOptions,
     scope: AbortSignal | undefined,
-    seenMax: () => number,
+    pinnedVersion: () => number,
   ) {
-    this.#seenMax = seenMax;
+    this.#pinnedVersion = pinnedVersion;
     this.#scope = scope;
     this.#transport = transport;
     this.ref = ref;
@@ -141,7 +141,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
       contentType: patchContentTypes[type],
       body: goJson(body),
       signals: [this.#scope],
-      seenMax: this.#seenMax(),
+      pinnedVersion: this.#pinnedVersion(),
     })) as T;
   }
 
@@ -174,13 +174,19 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     }
   }
 
-  tellSeen(seen: () => number): () => void {
-    return this.#transport.tellSeen(seen);
+  trackSeenVersion(seen: () => number): () => void {
+    return this.#transport.trackSeenVersion(seen);
   }
 
   #send(method: string, path: string, body: unknown): Promise<unknown> {
     const text = body === undefined ? undefined : goJson(body);
-    return this.#transport.request({ method, path, body: text, signals: [this.#scope], seenMax: this.#seenMax() });
+    return this.#transport.request({
+      method,
+      path,
+      body: text,
+      signals: [this.#scope],
+      pinnedVersion: this.#pinnedVersion(),
+    });
   }
 
   #path(namespace = '', name = '', subresource = ''): string {

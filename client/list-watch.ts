@@ -79,7 +79,7 @@ export class ListWatch<T extends KubeObject> {
 
   /**
    * The resource version up to which the follower has seen changes. Each write carries the lowest `seen` of the
-   * client's informers, so that the server can refuse writes based on data from before a restore (see `tellSeen`).
+   * client's informers, so that the server can refuse writes based on data from before a restore.
    * While no watch is open, the value is Infinity, which excludes this informer.
    */
   get seen(): number {

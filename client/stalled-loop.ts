@@ -3,6 +3,6 @@ export interface StalledLoop {
   /** `kube-controller-manager` or `kube-scheduler` */
   readonly name: string;
   readonly why: string;
-  /** the command that cures it, or that shows what to change */
+  /** the command that fixes it, or that shows what to change */
   readonly repair: string;
 }

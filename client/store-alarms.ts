@@ -9,7 +9,7 @@ const fullStore: StoreAlarm = {
     'An external etcd then also needs `etcdctl defrag` and `etcdctl alarm disarm`. See docs/guides/store-maintenance.md',
 };
 
-/** True for the alarm that the members' data differs. Replicas add the name that it refers to, as in `(replica-3)`. */
+/** True for the alarm that the members' data differs. Its text may name a replica, as in `(replica-3)`. */
 const isCorruptStore = (problem: string): boolean => problem.includes('alarm:CORRUPT');
 
 const corruptStoreText = 'the replicas have different data, so all writes fail';
@@ -29,7 +29,7 @@ export interface StoreAlarm {
   readonly advice: string;
 }
 
-/** Returns each alarm among the problems that replicas report once, with NOSPACE first. */
+/** Returns the alarms among the replicas' problems, without duplicates and with NOSPACE first. */
 export function alarmsIn(problems: readonly string[]): StoreAlarm[] {
   const alarms: StoreAlarm[] = [];
   if (problems.some(isFullStore)) alarms.push(fullStore);

@@ -34,8 +34,8 @@ export interface TransportRequest {
   readonly body?: string;
   /** the request is aborted when any of these signals aborts */
   readonly signals?: readonly (AbortSignal | undefined)[];
-  /** a write reports at most this resource version as seen */
-  readonly seenMax?: number;
+  /** a write reports this resource version if the informers have seen a newer one */
+  readonly pinnedVersion?: number;
 }
 
 /** The body of a watch response. Iterating over it throws if the connection breaks or the request is aborted. */
@@ -149,7 +149,7 @@ export class Transport {
     }
   }
 
-  tellSeen(seen: () => number): () => void {
+  trackSeenVersion(seen: () => number): () => void {
     this.#seen.add(seen);
     return () => this.#seen.delete(seen);
   }
@@ -258,8 +258,8 @@ export class Transport {
     };
   }
 
-  #seenHeader({ seenMax = Infinity }: TransportRequest): Record<string, string> {
-    const oldest = Math.min(this.seen, seenMax);
+  #seenHeader({ pinnedVersion = Infinity }: TransportRequest): Record<string, string> {
+    const oldest = Math.min(this.seen, pinnedVersion);
     return oldest === Infinity ? {} : { [seenVersionHeader]: String(oldest) };
   }
 

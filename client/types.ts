@@ -105,7 +105,7 @@ export interface ResourceClient<T extends KubeObject> {
    * watch). The client sends the oldest such version with each write, and the server refuses the write if that version
    * dates from before the cluster's last restore. Returns a function that unregisters `seen`.
    */
-  tellSeen?(seen: () => number): () => void;
+  trackSeenVersion?(seen: () => number): () => void;
 }
 
 export interface ResourceOptions {
@@ -129,8 +129,8 @@ export interface KubeClient {
   scoped?(signal: AbortSignal): KubeClient;
   /**
    * Until the returned function is called, writes report at most the resource version that the informers have seen now
-   * (see `tellSeen`). So the server refuses them after a restore, even once the informers have caught up. Clients from
-   * `scoped` do not share their holds.
+   * (see `trackSeenVersion`). So the server refuses them after a restore, even once the informers have caught up.
+   * Clients from `scoped` do not share this limit.
    */
   holdSeen?(): () => void;
   close(): Promise<void>;

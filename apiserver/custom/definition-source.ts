@@ -89,8 +89,12 @@ export class DefinitionSource implements CustomSource {
     const definition = cached.object as unknown as CustomResourceDefinition;
     try {
       this.#keepSpec(cached, definition);
-      const isOurs = definition.spec.conversion?.strategy !== 'Webhook';
-      return customEntries(definition, this.#options.converterOf(definition), isOurs ? convertLarge : undefined);
+      const needsNoWebhook = definition.spec.conversion?.strategy !== 'Webhook';
+      return customEntries(
+        definition,
+        this.#options.converterOf(definition),
+        needsNoWebhook ? convertLarge : undefined,
+      );
     } catch (error) {
       this.#options.log.error({ name: definition.metadata?.name, err: error }, 'cannot serve a custom resource');
       return none;

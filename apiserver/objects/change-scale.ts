@@ -29,7 +29,7 @@ export function scaleOf(access: ScaleAccess<KubeObject>, object: KubeObject): Ku
   };
 }
 
-/** Stands for a missing replica count, as in Kubernetes. A Scale omits 0, so absence would not tell the two apart. */
+/** Marks a missing replica count, as in Kubernetes. In a Scale, an absent count already means 0. */
 const unsetReplicas = -(2 ** 31);
 
 function withReplicas(access: ScaleAccess<KubeObject>, object: KubeObject, scale: KubeObject): KubeObject {

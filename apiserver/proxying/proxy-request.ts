@@ -75,7 +75,7 @@ const proxied =
     const target = await targetOf(request);
     const url = `${target.scheme}://${target.authority}${rest}${search}`;
     const kubelets = kubeletsOf(request);
-    // a kubelet keeps its own name, because Node.js and undici verify its certificate against the Host header
+    // do not pass the client's Host header to a kubelet, because its certificate is verified against that header
     const host: Record<string, string> = target.isKubelet || !ctx.headers.host ? {} : { host: ctx.headers.host };
     if (ctx.upgrade !== undefined) {
       const tls = target.isKubelet ? kubelets.tls() : { rejectUnauthorized: false };

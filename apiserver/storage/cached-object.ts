@@ -129,7 +129,7 @@ export class CachedObject {
     this.#release();
   }
 
-  /** A large object is never kept in both forms, or a store within its quota could fill the heap. */
+  /** Keeps only the JSON of a large object. With the parsed form too, a store within its quota could fill the heap. */
   #maybeRelease(): void {
     if (this.bareJson.length >= largeBytes) this.#release();
   }

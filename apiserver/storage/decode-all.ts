@@ -11,8 +11,8 @@ export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): P
   const stored: [KeyValue, CachedObject][] = [];
   const slices = new Slices();
   for (const kv of kvs) {
-    const isElsewhere = kv.value.length >= largeBytes && kv.unreadable === undefined;
-    const large = isElsewhere ? await codec.fromLarge?.(textOf(kv)) : undefined;
+    const isForThread = kv.value.length >= largeBytes && kv.unreadable === undefined;
+    const large = isForThread ? await codec.fromLarge?.(textOf(kv)) : undefined;
     if (large === undefined) stored.push([kv, CachedObject.decode(kv)]);
     else shown.set(kv, CachedObject.of(kv, large));
     if (slices.isOver) await slices.next();

@@ -137,7 +137,7 @@ export class ListReader {
   #fromCache(query: ListQuery): ListResult | Promise<ListResult> {
     const unreadable = this.#cache.unreadable(query.prefix);
     if (unreadable !== undefined) throw unreadable;
-    if (query.selects !== undefined && this.#isMuch(query.prefix)) {
+    if (query.selects !== undefined && this.#isSlowToFilter(query.prefix)) {
       return this.#selectInSlices(query, query.selects);
     }
     const { items, rest } = query.selects === undefined ? this.#findOnce(query) : this.#find(query);
@@ -145,7 +145,7 @@ export class ListReader {
   }
 
   /** True if matching a selector against the objects below `prefix` may take longer than a slice. */
-  #isMuch(prefix: string): boolean {
+  #isSlowToFilter(prefix: string): boolean {
     if (this.#cache.count(prefix) > selectedAtOnceMax) return true;
     for (const { storedBytes } of this.#cache.range(prefix)) if (storedBytes >= largeBytes) return true;
     return false;

@@ -276,7 +276,7 @@ export class WatchCache {
     } catch (error) {
       if (this.#stopped) return;
       if (!isRetry) this.#log.warn({ prefix: this.#prefix, error: messageOf(error) }, 'cannot list objects; retrying');
-      // if a conversion webhook refuses one object, each try converts the others again, so spend little time on tries
+      // pause 20 times as long as the attempt took, because each attempt calls the conversion webhook for all objects
       const pauseMs = error instanceof EtcdError ? 0 : 20 * (this.#clock.monotonicMs() - startedMs);
       this.#refill(error, Math.min(retryDelayMs + pauseMs, retryDelayMsMax));
     }

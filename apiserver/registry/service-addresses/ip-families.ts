@@ -72,8 +72,8 @@ const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): bool
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;
   if (spec === undefined || spec.type === 'ExternalName' || keepsFamilies(spec, old?.spec)) return;
-  const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
-  spec.ipFamilyPolicy ??= old?.spec?.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
+  const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
+  spec.ipFamilyPolicy ??= old?.spec?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
   const refuseAny = (errors: readonly FieldError[]): void => {
     if (errors.length > 0) throw newInvalid(serviceKind, service.metadata?.name ?? '', errors);
   };
@@ -86,11 +86,15 @@ export function settleIpFamilies(service: Service, old: Service | undefined, ser
       errors.push(invalid(at, spec.ipFamilyPolicy, `${must} IP families are specified`));
   }
   refuseAny([...errors, ...inferFamilies(spec, served)]);
-  if (!isFree) refuseAny(notServed(spec, served));
+  if (!allowsAnyFamily) refuseAny(notServed(spec, served));
   if (!spec.ipFamilies?.length) spec.ipFamilies = served.slice(0, 1);
   const [family] = spec.ipFamilies;
-  // Add the second family. A headless Service without a selector (`isFree`) gets it even on a single-stack cluster.
-  if ((isFree || served.length === 2) && spec.ipFamilies.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
+  // Add the second family. A headless Service without a selector gets it even on a single-stack cluster.
+  if (
+    (allowsAnyFamily || served.length === 2) &&
+    spec.ipFamilies.length === 1 &&
+    spec.ipFamilyPolicy !== 'SingleStack'
+  ) {
     spec.ipFamilies = [family as string, family === 'IPv4' ? 'IPv6' : 'IPv4'];
   }
 }
