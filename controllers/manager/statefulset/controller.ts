@@ -100,6 +100,8 @@ class Members {
     const nowMs = this.#clock.nowMs();
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
+    // The garbage collector may be orphaning the claims. If the set took them back, they would be deleted with it.
+    if (set.metadata?.deletionTimestamp) return undefined;
     for (const pod of pods) await this.#keepMember(set, pod);
     if (mayManage) await this.#carryOut(set, planPods(view), known);
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
@@ -162,8 +164,7 @@ class Members {
     const isStaying = deletionTimestamp === undefined && isWanted(set, ordinal);
     const labels = isStaying ? identityLabelsToRestore(pod, ordinal) : undefined;
     if (labels) await this.#podClient.patch(name, 'merge', { metadata: { uid, labels } }, namespace);
-    if (isStaying && !set.metadata?.deletionTimestamp && pod.status?.phase === 'Pending')
-      await this.#makeClaims(set, ordinal, name);
+    if (isStaying && pod.status?.phase === 'Pending') await this.#makeClaims(set, ordinal, name);
     const hasNewOwners = await this.#keepClaimOwners(set, pod, ordinal);
     // the first owners of a new pod's claims are part of its creation, not an update
     const isNewSpec = set.status?.observedGeneration !== set.metadata?.generation;
