@@ -22,7 +22,6 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   const marks = reconciler(context, {
     name: 'node-lifecycle',
     for: nodes,
-    only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
     reconcile: (node, name) => monitor.mark(node, name),
   });
   const podMarks = unreadyPodsController(context);

@@ -32,7 +32,7 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   return reconciler(context, {
     name: 'node-lifecycle-pods',
     for: nodes,
-    only: (node) => node.metadata?.deletionTimestamp === undefined && conditionOf(node, 'Ready')?.status === 'Unknown',
+    only: (node) => conditionOf(node, 'Ready')?.status === 'Unknown',
     async reconcile(_, name) {
       const now = rfc3339(clock.nowMs());
       await Promise.all(
