@@ -1,6 +1,7 @@
 import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import { ephemeralClaimName } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
+import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -39,15 +40,21 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
 
   const createClaim = async (pod: Pod, volume: Volume): Promise<void> => {
     const claim = claimFor(pod, volume);
+    const warn = (text: string): void =>
+      recorder.event(pods, pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${text}`);
     const found = claims.get(claim.metadata?.name ?? '', pod.metadata?.namespace);
     if (found !== undefined) {
       if (controllerOf(found)?.uid === pod.metadata?.uid) return;
-      const what = `PVC ${keyOf(found)} was not created for pod ${keyOf(pod)} (pod is not owner)`;
-      recorder.event(pods, pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${what}`);
+      warn(`PVC ${keyOf(found)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
       return;
     }
-    // the create fails if the claim exists but is not cached yet; the next reconcile checks the claim's owner
-    await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
+    try {
+      await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
+    } catch (error) {
+      // if the claim exists but is not cached yet, the next reconcile checks its owner
+      if (!isAlreadyExists(error)) warn(`create PVC ${claim.metadata?.name}: ${messageOf(error)}`);
+      throw error;
+    }
   };
 
   return reconciler(context, {
