@@ -1,4 +1,7 @@
 /** Controllers reach the right state although events come late or never, and they do not act without a pause. */
+import 'reflect-metadata';
+import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
+import { KeyObject, webcrypto } from 'node:crypto';
 import t, { type Test } from 'tap';
 import type { Endpoints, Pod } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
@@ -6,26 +9,38 @@ import { TestClock } from '../../base/testing/test-clock.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import * as refs from '../../client/resources.ts';
 import { ApiError, type KubeObject, type ResourceRef } from '../../client/types.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { defaultSettings } from './controller-context.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
+import { csrApprovingController } from './csr-approving/controller.ts';
 import { daemonSetController } from './daemonset/controller.ts';
 import { endpointsController } from './endpoints/controller.ts';
+import { ephemeralVolumeController } from './ephemeral-volume/controller.ts';
 import { jobController } from './job/controller.ts';
+import { nodeLifecycleController } from './node-lifecycle/controller.ts';
 import { persistentVolumeController } from './persistent-volume/controller.ts';
 import { replicaSetController } from './replicaset/controller.ts';
+import { serviceAccountTokenController } from './serviceaccount-token/controller.ts';
+import { statefulSetController } from './statefulset/controller.ts';
+import { unusedClaimController } from './storage-protection/unused-claims.ts';
 import { taintEvictionController } from './taint-eviction/controller.ts';
 import { FakeInformers } from './testing/fake-informers.ts';
 
 const { pods } = refs;
 
 /** Starts a controller. Its cache shows its status writes at once, and other writes only if the test shows them. */
-function start(test: Test, make: (context: ControllerContext) => Controller) {
+function start(test: Test, make: (context: ControllerContext) => Controller, request?: (method: string) => unknown) {
   const clock = new TestClock();
   const informers = new FakeInformers();
   const calls: { verb: string; object: KubeObject }[] = [];
+  /** the errors with which the next writes fail */
+  const refusals: ApiError[] = [];
+  const messages: unknown[] = [];
   let version = 1;
   const resource = (ref: ResourceRef) => {
     const write = (verb: string) => async (given: KubeObject | string) => {
+      const refusal = refusals.shift();
+      if (refusal) throw refusal;
       const id = String(++version);
       const { metadata, ...rest } = typeof given === 'string' ? { metadata: { name: given } } : given;
       const object = { ...rest, metadata: { name: id, uid: id, ...metadata, resourceVersion: id } };
@@ -37,12 +52,15 @@ function start(test: Test, make: (context: ControllerContext) => Controller) {
     const verbs = ['create', 'update', 'updateStatus', 'patch', 'delete'];
     return { ref, get, ...Object.fromEntries(verbs.map((verb) => [verb, write(verb)])) };
   };
-  const context = { client: { resource }, informers, clock, log: silentLog, settings: defaultSettings };
-  const controller = make({ ...context, recorder: () => ({ event() {} }) } as unknown as ControllerContext);
+  const context = { client: { resource, request }, informers, clock, log: silentLog, settings: defaultSettings };
+  const recorder = () => ({ event: (...parts: unknown[]) => messages.push(parts.at(-1)) });
+  const controller = make({ ...context, recorder } as unknown as ControllerContext);
   controller.start();
   test.teardown(() => controller.stop());
   return {
     informers,
+    refusals,
+    messages,
     show: (ref: ResourceRef, object: object) => informers.set(ref, object),
     written: (verb: string) => calls.filter((call) => call.verb === verb).map(({ object }) => object),
     pass: async (ms: number) => {
@@ -158,4 +176,99 @@ void t.test('a volume is released if its claim is deleted before they are bound'
   informers.delete(refs.persistentVolumeClaims, claim);
   await pass(1000);
   t.hasStrict(written('updateStatus persistentvolumes').at(-1), { status: { phase: 'Released' } });
+});
+
+void t.test(
+  'a StatefulSet that is being deleted does not take back a claim that was orphaned before its pod',
+  async (t) => {
+    const { show, pass, written } = start(t, statefulSetController);
+    const { spec } = workload({
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+    });
+    const ownerReferences = [{ kind: 'StatefulSet', name: 'web', uid: 'web', controller: true }];
+    show(pods, { metadata: { ...named('web-0'), ownerReferences } });
+    show(refs.persistentVolumeClaims, { metadata: named('data-web-0') });
+    show(refs.statefulSets, { metadata: { ...named('web'), deletionTimestamp: '2026-01-01T00:00:00Z' }, spec });
+    await pass(1000);
+    t.equal(written('updateStatus statefulsets').length, 1);
+    t.strictSame(written('patch persistentvolumeclaims'), []);
+  },
+);
+
+void t.test('a lost node that a finalizer keeps is tainted, and its pods become unready', async (t) => {
+  const { show, pass, written } = start(t, nodeLifecycleController);
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  show(pods, { metadata: named('p'), spec: { nodeName: 'n' }, status });
+  show(refs.nodes, { metadata: { name: 'n', deletionTimestamp: '2026-01-01T00:00:00Z' }, status });
+  await pass(100_000);
+  t.not(written('patch nodes').length, 0);
+  t.hasStrict(written('updateStatus pods')[0], { status: { conditions: [{ type: 'Ready', status: 'False' }] } });
+});
+
+void t.test('a claim becomes unused if its pod goes before the cache shows that it is used', async (t) => {
+  const { show, pass, written, informers } = start(t, unusedClaimController);
+  const claim = (status: string) => ({
+    metadata: named('c'),
+    status: { phase: 'Bound', conditions: [{ type: 'Unused', status }] },
+  });
+  const pod = {
+    metadata: named('p'),
+    spec: { containers: [], volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] },
+  };
+  show(refs.persistentVolumeClaims, claim('True'));
+  show(pods, pod);
+  await pass(0);
+  informers.delete(pods, pod);
+  await pass(0);
+  const before = written('patch persistentvolumeclaims').length;
+  show(refs.persistentVolumeClaims, claim('False'));
+  await pass(0);
+  t.equal(written('patch persistentvolumeclaims').length, before + 1);
+});
+
+void t.test(
+  'an event says why the claim of an ephemeral volume was refused, and the claim is created later',
+  async (t) => {
+    const { show, pass, written, refusals, messages } = start(t, ephemeralVolumeController);
+    refusals.push(new ApiError(403, 'Forbidden', 'exceeded quota'));
+    show(pods, { metadata: named('p'), spec: { volumes: [{ name: 'v', ephemeral: {} }] } });
+    await pass(1000);
+    t.strictSame(messages, ['ephemeral volume v: create PVC p-v: exceeded quota']);
+    t.equal(written('create persistentvolumeclaims').length, 1);
+  },
+);
+
+const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const newKeys = () => webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+
+void t.test('a service account drops a deleted token Secret, also after a conflict', async (t) => {
+  const { privateKey } = await newKeys();
+  const serviceAccountKey = String(KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }));
+  const { show, pass, written, informers, refusals } = start(t, (context) =>
+    serviceAccountTokenController({ ...context, settings: { ...defaultSettings, serviceAccountKey } }),
+  );
+  show(refs.serviceAccounts, { metadata: named('a'), secrets: [{ name: 's' }] });
+  refusals.push(new ApiError(409, 'Conflict', 'the object has been modified'));
+  const annotations = { 'kubernetes.io/service-account.name': 'a' };
+  informers.delete(refs.secrets, { metadata: { ...named('s'), annotations } });
+  await pass(1000);
+  t.equal(written('update serviceaccounts').length, 1);
+});
+
+void t.test('a kubelet’s CSR is approved if the requester gets the permission later', async (t) => {
+  const methods: string[] = [];
+  const { show, pass } = start(t, csrApprovingController, (method) => ({
+    status: { allowed: methods.push(method) > 1 },
+  }));
+  const name = 'O=system:nodes, CN=system:node:n';
+  const request = await Pkcs10CertificateRequestGenerator.create({ name, keys: await newKeys(), signingAlgorithm });
+  const spec = {
+    request: btoa(request.toString('pem')),
+    signerName: 'kubernetes.io/kube-apiserver-client-kubelet',
+    usages: ['digital signature', 'client auth'],
+  };
+  show(refs.certificateSigningRequests, { metadata: { name: 'c' }, spec });
+  await eventually('the approval', () => pass(60_000).then(() => methods.includes('PUT')));
+  t.strictSame(methods, ['POST', 'POST', 'PUT']);
 });

@@ -6,6 +6,8 @@ import { reconciler } from '../reconciler.ts';
 import { isPending, approvalPermissionsOf, withApproval, type ApprovalPermission } from './plan.ts';
 
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+/** The requester may get the permission later, and no event tells us. */
+const reviewAgain = { requeueAfterMs: 15_000 };
 
 /** Approves a kubelet's CSR for a client certificate if a SubjectAccessReview allows the requester to get one. */
 export function csrApprovingController(context: ControllerContext): Controller {
@@ -36,12 +38,14 @@ export function csrApprovingController(context: ControllerContext): Controller {
       // loaded on demand, because the module is large
       const { parseCertificateRequest, requestedCertificate } = await import('../certificate-request.ts');
       const asked = requestedCertificate(parseCertificateRequest(request.spec.request));
-      for (const recognition of approvalPermissionsOf(request, asked)) {
-        if (!(await may(request, recognition))) continue;
+      const permissions = approvalPermissionsOf(request, asked);
+      for (const permission of permissions) {
+        if (!(await may(request, permission))) continue;
         const path = resourcePath(certificateSigningRequests, '', name, 'approval');
-        await client.request('PUT', path, withApproval(request, recognition.message));
-        return;
+        await client.request('PUT', path, withApproval(request, permission.message));
+        return undefined;
       }
+      return permissions.length > 0 ? reviewAgain : undefined;
     },
   });
 }

@@ -94,10 +94,6 @@ class AccountTokens {
     const account = accountName === '' ? undefined : this.#accounts.get(accountName, namespace);
     if (!account?.secrets?.some(({ name }) => name === secretName)) return;
     const left = account.secrets.filter(({ name }) => name !== secretName);
-    try {
-      await this.#client.resource(serviceAccounts).update({ ...account, secrets: left });
-    } catch (error) {
-      if (!isStale(error)) throw error;
-    }
+    await ifFound(this.#client.resource(serviceAccounts).update({ ...account, secrets: left }));
   }
 }

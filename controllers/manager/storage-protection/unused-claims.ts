@@ -53,7 +53,6 @@ export function unusedClaimController(context: ControllerContext): Controller {
     for: persistentVolumeClaims,
     // Skip unbound claims, because only the volume binder may write their status.
     only: ({ metadata, status }) => status?.phase === 'Bound' && metadata?.deletionTimestamp === undefined,
-    when: ({ status }) => !status?.conditions?.some((condition) => condition.type === type),
     watches: [watch(pods, { when: changed(isOver), wakes: claimKeysOf })],
     async reconcile(claim, key) {
       const condition = unusedCondition(claim, podInformer.lister.byIndex(claimIndex, key), rfc3339(clock.nowMs()));
