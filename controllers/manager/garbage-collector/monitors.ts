@@ -56,22 +56,19 @@ export class Monitors {
     const { resources, failures } = await discoverResources(this.#client, signal);
     signal.throwIfAborted();
     const found = new Map<string, DiscoveredResource>();
-    // Drop the old entries, because a 404 from a version that is no longer served would look like a missing owner. Keep
-    // them only if discovery failed for some groups.
-    this.#refs = new Map(failures.length > 0 ? this.#refs : []);
+    if (failures.length > 0) this.#log.debug({ failures }, 'could not discover some API groups');
+    // The resources of a group version that did not answer may still exist.
+    const mayExist = (ref: ResourceRef): boolean => failures.some((each) => each.groupVersion === apiVersionOf(ref));
+    // Drop the other entries, because a 404 from a version that is no longer served would look like a missing owner.
+    this.#refs = new Map([...this.#refs].filter(([, ref]) => mayExist(ref)));
     for (const resource of resources) {
       this.#refs.set(`${apiVersionOf(resource)}|${resource.kind}`, resource);
       this.#refs.set(`${resource.group}/*|${resource.kind}`, resource);
       if (neededVerbs.every((verb) => resource.verbs.includes(verb))) found.set(resourceId(resource), resource);
     }
     for (const [id, resource] of found) if (!ignored.has(id) && !this.#monitors.has(id)) this.#start(id, resource);
-    if (failures.length > 0) {
-      // Do not stop any monitor, because a group that did not answer may still exist.
-      this.#log.debug({ failures }, 'could not discover some API groups');
-      return;
-    }
     for (const [id, monitor] of this.#monitors) {
-      if (found.has(id)) continue;
+      if (found.has(id) || mayExist(monitor.informer.ref)) continue;
       this.#monitors.delete(id);
       await monitor.stop?.();
     }

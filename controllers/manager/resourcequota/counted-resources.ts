@@ -3,7 +3,7 @@ import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** the minimum interval between API discoveries, which run when a quota names an unknown resource */
+/** the minimum interval between API discoveries while a quota names an unknown resource */
 export const refreshMsMin = 10_000;
 /** the timeout for an informer's initial list, which may never arrive. It is short because the wait blocks a worker */
 const firstListMsMax = 2_000;
@@ -52,15 +52,13 @@ export class CountedResources {
 
   async #watched(group: string, resource: string): Promise<Watched | undefined> {
     const id = `${resource}.${group}`;
-    const existing = this.#informers.get(id);
-    if (existing !== undefined) return existing;
     const ref = await this.#refOf(id);
-    if (ref === undefined || !ref.namespaced || this.#stopped) return undefined;
-    const started = this.#informers.get(id) ?? this.#start(ref);
-    if (!this.#informers.has(id)) {
-      this.#informers.set(id, started);
-      started.informer.addHandlers({ deleted: (object) => this.#deleted(group, resource, object) });
-    }
+    const existing = this.#informers.get(id);
+    if (!ref?.namespaced || this.#stopped || ref.version === existing?.informer.ref.version) return existing;
+    const started = this.#start(ref);
+    this.#informers.set(id, started);
+    started.informer.addHandlers({ deleted: (object) => this.#deleted(group, resource, object) });
+    await existing?.stop?.();
     return started;
   }
 
@@ -91,7 +89,9 @@ export class CountedResources {
   async #refOf(id: string): Promise<ResourceRef | undefined> {
     const found = (await this.#known?.catch(() => undefined))?.get(id);
     const nowMs = this.#context.clock.monotonicMs();
-    if (found !== undefined || nowMs - this.#askedMs < refreshMsMin) return found;
+    // Look up a known resource again too, because its CRD may stop serving the version that we watch.
+    const ageMsMax = found ? this.#context.settings.discoveryPeriodMs : refreshMsMin;
+    if (nowMs - this.#askedMs < ageMsMax) return found;
     this.#askedMs = nowMs;
     this.#known = discoverResources(this.#context.client).then(
       ({ resources }) => new Map(resources.map((ref) => [`${ref.resource}.${ref.group}`, ref])),

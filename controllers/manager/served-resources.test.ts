@@ -1,0 +1,43 @@
+/** Controllers that find resources through discovery must notice when a CRD or one of its versions goes away. */
+import t from 'tap';
+import type { ResourceQuota } from '../../api/types/core-v1.ts';
+import { silentLog as log } from '../../base/log.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import * as refs from '../../client/resources.ts';
+import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
+import type { ResourceRef } from '../../client/types.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startControllerManager } from './controller-manager.ts';
+
+void t.test('a CRD replaces a broken version while another API group is down', async (t) => {
+  const { jobs, persistentVolumeClaims, pods, resourceQuotas, services } = refs;
+  const old = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: true };
+  const served: ResourceRef[] = [old, jobs, persistentVolumeClaims, pods, resourceQuotas, services];
+  const server = new FakeApiServer(served);
+  const { store } = server;
+  const broken = ['/apis/batch/v1', '/apis/example.com/v1/widgets'];
+  server.intercept = (_, path) =>
+    broken.includes(path) ? new FakeStatus(503, 'ServiceUnavailable', 'down') : undefined;
+  const count = 'count/widgets.example.com';
+  store.create(resourceQuotas, 'default', {
+    metadata: { name: 'q' },
+    spec: { hard: { [count]: '1' } },
+  } as ResourceQuota);
+  const quota = (): ResourceQuota => store.get(resourceQuotas, 'default', 'q');
+  const client = createKubeClient({ servers: [await server.listen()] });
+  const controllers = ['garbage-collector-controller', 'resourcequota-controller'];
+  const settings = { discoveryPeriodMs: 100, quotaSyncPeriodMs: 100 };
+  const manager = startControllerManager({ client, identity: 'm', leaderElect: false, controllers, settings, log });
+  t.teardown(async () => {
+    await manager.stop();
+    await client.close();
+    await server.close();
+  });
+  await eventually('the quota has a status', () => quota().status?.hard !== undefined);
+
+  served[0] = { ...old, version: 'v2' };
+  store.create(services, 'default', { metadata: { name: 's' } });
+  store.delete(services, 'default', 's', { propagationPolicy: 'Foreground' });
+  await t.resolves(eventually('foreground deletion works', () => !store.find(services, 'default', 's')));
+  await t.resolves(eventually('the quota counts the new version', () => quota().status?.used?.[count] === '0'));
+});
