@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import type { Test } from 'tap';
+import { conditionOf } from '../../api/meta/conditions.ts';
 import type { Node, Service } from '../../api/types/core-v1.ts';
+import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -59,7 +61,10 @@ async function startCluster(t: Test, provider: ProviderFactory, more: Partial<Cl
 const condition = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
 
 void t.test('nodes get their machines’ metadata, and are deleted when the machine is gone', async (t) => {
-  const machines = new Map([['node-1', 'runs']]);
+  const machines = new Map([
+    ['node-1', 'runs'],
+    ['no-range', 'runs'],
+  ]);
   const routes: Route[] = [
     { node: 'gone', cidr: '10.244.9.0/24' },
     { node: 'other', cidr: '192.0.2.0/24' },
@@ -92,6 +97,7 @@ void t.test('nodes get their machines’ metadata, and are deleted when the mach
     spec: { taints: [taint, { key: 'own', effect: 'NoSchedule' }], podCIDRs: ['10.244.1.0/24'] },
     status: { ...condition('True'), addresses: [{ type: 'Hostname', address: 'node-1' }] },
   };
+  store.create(nodes, '', { metadata: { name: 'no-range' }, status: condition('True') } as Node);
   store.create(nodes, '', created);
   const node = (): Node => store.get(nodes, '', 'node-1');
   const taints = (): (string | undefined)[] => (node().spec?.taints ?? []).map(({ key }) => key);
@@ -106,6 +112,12 @@ void t.test('nodes get their machines’ metadata, and are deleted when the mach
     const cidrs = routes.map(({ cidr }) => cidr).toSorted();
     return cidrs.join() === '10.244.1.0/24,192.0.2.0/24';
   });
+
+  const hasCondition = (name: string): boolean =>
+    conditionOf(store.get(nodes, '', name) as Node, 'NetworkUnavailable') !== undefined;
+  await eventually('a condition reports the route', () => hasCondition('node-1'));
+  t.notOk(hasCondition('no-range'), 'a node without a pod CIDR has no route to report');
+  store.delete(nodes, '', 'no-range', {});
 
   machines.set('node-1', 'off');
   store.patch(nodes, '', 'node-1', { status: condition('Unknown') }, '');
@@ -148,6 +160,12 @@ void t.test('a Service has a load balancer only while it needs one, and an event
   };
   const service = (name: string): Service => store.get(services, 'default', name);
   const ip = (name: string): string | undefined => service(name).status?.loadBalancer?.ingress?.[0]?.ip;
+  const served: Service = {
+    metadata: { name: 'served', finalizers: ['service.kubernetes.io/load-balancer-cleanup'] },
+    spec: { type: 'LoadBalancer', loadBalancerClass: 'example.com/lb' },
+    status: { loadBalancer: { ingress: [{ ip: '198.51.100.1' }] } },
+  };
+  store.create(services, 'other', served);
   create('a');
   create('b');
   create('other', { loadBalancerClass: 'example.com/lb' });
@@ -160,6 +178,7 @@ void t.test('a Service has a load balancer only while it needs one, and an event
   t.equal(ip('a'), undefined);
   t.equal(await provider.loadBalancers?.get(service('a')), undefined);
   t.equal(ip('other'), undefined);
+  t.hasStrict(store.get(services, 'other', 'served'), served, 'another controller may use the same finalizer');
   await eventually('an event reports the deletion', () => reasons().includes('DeletedLoadBalancer'));
 
   store.delete(services, 'default', 'b', {});
@@ -217,4 +236,22 @@ void t.test('a provider still sees the current Services after the controller man
   const next = startControllerManager({ client, identity: 'm', leaderElect: false, factories, log: silentLog });
   await t.resolves(eventually('the provider sees both Services', () => given.services().length === 2));
   await next.stop();
+});
+
+void t.test('a load balancer gets the changes of nodes that happen during a call of the provider', async (t) => {
+  const targets: number[] = [];
+  const update = async (_: Service, given: readonly Node[]): Promise<void> => {
+    targets.push(given.length);
+    if (targets.length === 1) store.create(nodes, '', { ...node1, status: condition('True') } as Node);
+    if (targets.length === 2) store.delete(nodes, '', 'node-1', {});
+    await sleep(100);
+  };
+  const ensure = (service: Service, given: readonly Node[]) =>
+    update(service, given).then(() => ({ ingress: [{ ip: '192.0.2.1' }] }));
+  const loadBalancers = { get: async () => undefined, ensure, update, delete: async () => {} };
+  const { store } = await startCluster(t, () => ({ name: 'test', loadBalancers }));
+  const metadata = { name: 'a', finalizers: ['service.kubernetes.io/load-balancer-cleanup'] };
+  store.create(services, 'default', { metadata, spec: { type: 'LoadBalancer' } } as Service);
+  await eventually('three calls', () => targets.length === 3);
+  t.strictSame(targets, [0, 1, 0]);
 });

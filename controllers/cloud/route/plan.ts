@@ -27,12 +27,12 @@ export function planRoutes(
 
 /**
  * Returns a node's new NetworkUnavailable condition. It becomes False once the node has its routes, so that pods can be
- * scheduled there. Returns undefined if the node's condition is already correct.
+ * scheduled there. Returns undefined if the node's condition is already correct, or if it has no pod CIDR yet.
  */
-export function networkCondition({ status }: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
-  const before = status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
+export function networkCondition(node: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
+  const before = node.status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
   const wanted = hasRoute ? 'False' : 'True';
-  if (before?.status === wanted) return undefined;
+  if (before?.status === wanted || cidrsOf(node).length === 0) return undefined;
   const [reason, message] = hasRoute
     ? ['RouteCreated', 'RouteController created a route']
     : ['NoRouteCreated', 'RouteController failed to create a route'];

@@ -10,7 +10,15 @@ import type { Controller, ControllerContext } from '../../manager/controller-con
 import { reconciler } from '../../manager/reconciler.ts';
 import { changed, watch } from '../../manager/watch.ts';
 import type { LoadBalancers } from '../provider.ts';
-import { balancerFinalizer, balancerInput, hasFinalizer, nodeSetText, nodesFor, wantsBalancer } from './plan.ts';
+import {
+  balancerFinalizer,
+  balancerInput,
+  hasFinalizer,
+  needsCleanup,
+  nodeSetText,
+  nodesFor,
+  wantsBalancer,
+} from './plan.ts';
 
 /** The initial and the maximum delay of the retry backoff. */
 const retryMs = { first: 5_000, last: 300_000 };
@@ -23,10 +31,14 @@ export function serviceController(context: ControllerContext, provider: LoadBala
     baseDelayMs: retryMs.first,
     maxDelayMs: retryMs.last,
     for: services,
-    only: (service) => wantsBalancer(service) || hasFinalizer(service) || balancers.has(keyOf(service)),
+    only: (service) => wantsBalancer(service) || needsCleanup(service) || balancers.has(keyOf(service)),
     when: changed((service) => [balancerInput(service), hasFinalizer(service)]),
     watches: [watch(nodes, { wakes: () => balancers.outdated() })],
-    reconcile: (service) => balancers.sync(service),
+    async reconcile(service, key) {
+      await balancers.sync(service);
+      // the nodes may have changed while we waited for the provider
+      return balancers.outdated([key]).length > 0 ? { requeueAfterMs: 0 } : undefined;
+    },
     gone: (key) => balancers.removeLeftover(key),
   });
 }
@@ -61,12 +73,13 @@ class ServiceBalancers {
   }
 
   /** Returns the Services whose load balancers have an outdated set of nodes. */
-  outdated(): string[] {
+  outdated(keys = [...this.#known.keys()]): string[] {
     const all = this.#nodes.list();
-    return [...this.#known].flatMap(([key, known]) => {
+    return keys.flatMap((key) => {
+      const known = this.#known.get(key);
       const { namespace, name } = splitKey(key);
       const service = this.#services.get(name, namespace);
-      return service && known.nodes !== undefined && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
+      return service && known?.nodes !== undefined && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
     });
   }
 

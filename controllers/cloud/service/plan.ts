@@ -12,6 +12,10 @@ export const wantsBalancer = ({ spec, metadata }: Service): boolean =>
 export const hasFinalizer = ({ metadata }: Service): boolean =>
   metadata?.finalizers?.includes(balancerFinalizer) === true;
 
+/** The finalizer alone is no reason for a cleanup, because the controller of a `loadBalancerClass` may use it too. */
+export const needsCleanup = (service: Service): boolean =>
+  hasFinalizer(service) && (service.spec?.type !== 'LoadBalancer' || service.metadata?.deletionTimestamp !== undefined);
+
 /** Returns a string that changes whenever a change of the Service may affect its load balancer. */
 export const balancerInput = ({ spec, metadata }: Service): string =>
   JSON.stringify([spec, metadata?.annotations, metadata?.deletionTimestamp, metadata?.uid]);
