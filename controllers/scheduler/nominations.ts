@@ -11,7 +11,13 @@ export interface Nomination {
 /** Pods for which preemption frees resources on a node. Lower-priority pods may not take these resources. */
 export class Nominations {
   readonly #byUid = new Map<string, Nomination>();
+  readonly #onDelete: () => void;
   #version = 0;
+
+  /** `onDelete` is called when a nomination ends, because other pods may then fit on its node. */
+  constructor(onDelete = (): void => {}) {
+    this.#onDelete = onDelete;
+  }
 
   /** a number that changes with each update */
   get version(): number {
@@ -23,11 +29,10 @@ export class Nominations {
     this.#version++;
   }
 
-  /** Returns true if there was a nomination. */
-  delete(uid: string): boolean {
-    const wasThere = this.#byUid.delete(uid);
-    if (wasThere) this.#version++;
-    return wasThere;
+  delete(uid: string): void {
+    if (!this.#byUid.delete(uid)) return;
+    this.#version++;
+    this.#onDelete();
   }
 
   nodeOf({ metadata }: Pod): string | undefined {

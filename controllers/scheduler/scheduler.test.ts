@@ -1,11 +1,11 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { bindCompleted, selectedNode } from '../../api/volumes/binding.ts';
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
-import type { KubeObject } from '../../client/types.ts';
+import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import { node, scheduledCluster as cluster } from './testing/scheduled-cluster.ts';
 
 const { events, leases, namespaces, nodes, pods } = refs;
@@ -261,4 +261,54 @@ void t.test('the requests of a nominated pod are counted only once while it is b
   create('next', '2');
   await eventually('a decision', () => isBound('next') || get('next').status?.conditions !== undefined);
   t.ok(isBound('next'));
+});
+
+void t.test('the scheduler frees what it has held for a pod', async (t) => {
+  const { server, get, isBound } = await cluster(t, ['n1'], { backoff: { backoffMsFirst: 10 } });
+  const { store } = server;
+  const put = (ref: ResourceRef, name: string, spec: object, status = {}): KubeObject =>
+    store.create(ref, ref.namespaced ? 'default' : '', { metadata: { name }, spec, status } as KubeObject);
+  const remove = (name: string): unknown => store.delete(pods, 'default', name, undefined);
+
+  await t.test('a device, when its claim is deallocated or deleted', async () => {
+    const pool = { name: 'p', generation: 1, resourceSliceCount: 1 };
+    put(refs.resourceSlices, 's', { driver: 'd', nodeName: 'n1', pool, devices: [{ name: 'only' }] });
+    put(refs.deviceClasses, 'gpu', {});
+    for (const name of ['a', 'b', 'c']) {
+      put(refs.resourceClaims, name, { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }] } });
+      put(pods, name, { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimName: name }] });
+      await eventually(`${name} gets the device`, () => isBound(name));
+      remove(name);
+      store.patch(refs.resourceClaims, 'default', name, { metadata: { finalizers: [] }, status: null }, '');
+      if (name === 'b') store.delete(refs.resourceClaims, 'default', name, undefined);
+      // the next pod must not arrive while the scheduler's cache still shows the allocation
+      await sleep(50);
+    }
+  });
+
+  const ends: Record<string, (name: string) => unknown> = {
+    deleted: remove,
+    'bound-elsewhere': (name) => store.patch(pods, 'default', name, { spec: { nodeName: 'other' } }, ''),
+    'scheduled-elsewhere': (name) =>
+      store.patch(pods, 'default', name, { spec: { nodeSelector: node('n1').metadata?.labels } }, ''),
+  };
+  for (const [name, end] of Object.entries(ends)) {
+    await t.test(`the room on its nominated node, when the pod is ${name}`, async () => {
+      const host = `for-${name}`;
+      store.create(nodes, '', node(host));
+      const on = (hostname: string) => ({
+        containers: [{ name: 'c', resources: { requests: { cpu: '3' } } }],
+        nodeSelector: { 'kubernetes.io/hostname': hostname },
+      });
+      put(pods, name, { ...on(name), preemptionPolicy: 'Never' }, { nominatedNodeName: host });
+      store.patch(pods, 'default', name, { metadata: { finalizers: ['test/slow'] } }, '');
+      const next = `after-${name}`;
+      put(pods, next, on(host));
+      await eventually('the next pod is refused', () =>
+        /Insufficient cpu/.test(get(next).status?.conditions?.[0]?.message ?? ''),
+      );
+      end(name);
+      await eventually('the next pod is bound', () => isBound(next));
+    });
+  }
 });

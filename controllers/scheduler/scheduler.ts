@@ -2,6 +2,7 @@ import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { untilAborted } from '../../base/abort.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.ts';
+import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -179,18 +180,15 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       if (!waiting.has(pod) && pod.status?.nominatedNodeName) nominations.set(pod, pod.status.nominatedNodeName);
       waiting.set(pod);
       loop.wake();
-    } else {
-      waiting.remove(pod);
-      loop.deleted(uid);
-    }
+    } else forget(pod);
   };
   const forget = (pod: Pod): void => {
     const uid = pod.metadata?.uid ?? '';
     loop.deleted(uid);
-    const hadRoom = nominations.delete(uid);
+    nominations.delete(uid);
     const removed = cache.removePod(uid);
     waiting.remove(pod);
-    if (removed || hadRoom) loop.changed('pod-removed', removed);
+    if (removed) loop.changed('pod-removed', removed);
   };
   return {
     added: put,
@@ -220,6 +218,15 @@ function followDevices(factory: InformerFactory, cache: ClusterCache, claims: Cl
     claims.changed();
     loop.changed('devices-changed');
   };
+  // An assumed allocation ends when the cached claim shows it. Otherwise it would hold the devices after their release.
+  const confirm = (claim: ResourceClaim): void => {
+    if (claim.status?.allocation) cache.devices.forget(claim);
+  };
+  factory.informer(resourceClaims).addHandlers({
+    added: confirm,
+    updated: (_, claim) => confirm(claim),
+    deleted: (claim) => cache.devices.forget(claim),
+  });
   for (const ref of [resourceClaims, deviceClasses, resourceSlices, deviceTaintRules])
     factory.informer<KubeObject>(ref).addHandlers({ added: changed, updated: changed, deleted: changed });
 }
@@ -282,7 +289,7 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   const recorders = recordersFor(profiles, { ...options, clock, log });
   const { recorderOf } = recorders;
   const claims = new ClaimBinder(client, cache.devices, clock, (pod) => profileOf(pod)?.devicesBoundMs, recorderOf);
-  const nominations = new Nominations();
+  const nominations = new Nominations((): void => loop.changed('pod-removed'));
   const budgets = factory.informer(podDisruptionBudgets).lister;
   const preemptor = new Preemptor({ client, recorderOf, nominations, budgets, clock, log });
   const loop = new SchedulingLoop({

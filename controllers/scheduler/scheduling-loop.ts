@@ -228,14 +228,16 @@ export class SchedulingLoop {
     const startAt = this.#startAt++;
     const options = { ...profile, random, startAt, expected: nominations.before(pod) };
     const outcome = await chooseWithExtenders(info, cache, extenders, options, log);
-    // the pod may have been deleted while we waited for the extenders
-    if (!queue.has(pod.metadata?.uid ?? '')) return false;
+    const uid = pod.metadata?.uid ?? '';
+    // the pod may be deleted during each wait for the extenders
+    if (!queue.has(uid)) return false;
     if (outcome.node !== undefined) return this.#place(info, outcome);
     const preemption =
       profile.preemption &&
       cache.nodes.length > 0 &&
       (await preemptor.planWith(extenders, info, cache, profile, startAt));
-    this.#conclude(info, profile, outcome, preemption || undefined);
+    if (queue.has(uid)) this.#conclude(info, profile, outcome, preemption || undefined);
+    else nominations.delete(uid);
     return false;
   }
 

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { sleep } from '../../base/clock.ts';
 import { ApiError } from '../../client/types.ts';
 import { pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -18,7 +19,7 @@ type Body = Readonly<Record<string, unknown>>;
 /** Starts an extender on loopback, and returns the text of a scheduler configuration that uses it. */
 async function extender(test: Test, fields: string, answer: (verb: string, body: Body) => unknown): Promise<string> {
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const value = answer(request.url?.split('/').at(-1) ?? '', (await json(request)) as Body);
+    const value = await answer(request.url?.split('/').at(-1) ?? '', (await json(request)) as Body);
     response.writeHead(value === undefined ? 500 : 200).end(JSON.stringify(value));
   };
   const server = createServer((request, response) => void reply(request, response));
@@ -73,8 +74,13 @@ for (const ignorable of [true, false]) {
 
 void t.test('an extender chooses among the candidate nodes for preemption', async (t) => {
   const asked: Body[] = [];
-  const file = await extender(t, 'preemptVerb: preempt', (_, body) => {
+  const file = await extender(t, 'preemptVerb: preempt', async (_, body) => {
     asked.push(body);
+    if (asked.length === 1) {
+      // a pod that is deleted during this call must not keep room on n2
+      server.store.delete(pods, 'default', 'short-lived', undefined);
+      await sleep(100);
+    }
     const { n2 } = body['NodeNameToMetaVictims'] as Record<string, unknown>;
     return { NodeNameToMetaVictims: { n2 } };
   });
@@ -86,6 +92,7 @@ void t.test('an extender chooses among the candidate nodes for preemption', asyn
   create('a', 0);
   create('b', 0);
   await eventually('the nodes are full', () => isBound('a') && isBound('b'));
+  create('short-lived', 100);
   create('urgent', 100);
   await eventually('the urgent pod has a node', () => isBound('urgent'));
   t.equal(get('urgent').spec?.nodeName, 'n2');

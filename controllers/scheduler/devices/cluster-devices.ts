@@ -110,11 +110,7 @@ export class ClusterDevices {
   allocator(): DeviceAllocator {
     const rules = this.#listers.taintRules.list();
     this.#slices ??= this.#listers.slices.list().map((slice) => withRules(slice, rules));
-    const written = this.#listers.deviceClaims.list().flatMap(({ metadata, status }) => {
-      if (status?.allocation === undefined) return [];
-      this.#assumed.delete(metadata?.uid ?? '');
-      return [status.allocation];
-    });
+    const written = this.#listers.deviceClaims.list().flatMap(({ status }) => status?.allocation ?? []);
     const allocated = new AllocatedDevices([...written, ...this.#assumed.values()]);
     return new DeviceAllocator(this.#slices, allocated, (name) => this.classNamed(name), randomUUID);
   }
