@@ -8,7 +8,7 @@ export interface Refusal {
   readonly reasons: readonly string[];
 }
 
-interface Judge {
+interface PreparedPlugin {
   readonly plugin: FilterPlugin;
   readonly state: unknown;
 }
@@ -20,7 +20,7 @@ export const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.inclu
  * Runs the filter plugins to check if one pod fits on a node. `add` and `remove` simulate changes to a node's pods.
  */
 export class PodFilter {
-  readonly #prepared: readonly Judge[];
+  readonly #prepared: readonly PreparedPlugin[];
   /** a refusal that rules out all nodes */
   readonly general: Refusal | undefined;
   /** copies of the nodes whose pods were hypothetically changed, by name */
@@ -36,7 +36,7 @@ export class PodFilter {
     expected: readonly Nomination[] = [],
     plugins: readonly FilterPlugin[] = filterPlugins,
   ) {
-    const prepare = (some: readonly FilterPlugin[]): Judge[] =>
+    const prepare = (some: readonly FilterPlugin[]): PreparedPlugin[] =>
       some
         .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
         .filter(({ state }) => state !== undefined);

@@ -205,9 +205,9 @@ export class SchedulingLoop {
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
     // reuse the cached "unschedulable" result of an equivalent pod, unless this pod has a nominated node
-    const isKnown = nominations.nodeOf(pod) === undefined;
+    const isCacheable = nominations.nodeOf(pod) === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
-    const known = isKnown ? this.#refusals.find(info, state) : undefined;
+    const known = isCacheable ? this.#refusals.find(info, state) : undefined;
     if (known) {
       this.#requests.add(this.#refuse(pod, known));
       return false;
@@ -217,7 +217,7 @@ export class SchedulingLoop {
     if (outcome.node !== undefined) return this.#place(info, outcome);
     const preemption = profile.preemption && cache.nodes.length > 0 && preemptor.plan(info, cache, profile, startAt);
     const refusal = this.#conclude(info, profile, outcome, preemption || undefined);
-    if (isKnown && typeof preemption !== 'object') this.#refusals.keep(info, state, refusal);
+    if (isCacheable && typeof preemption !== 'object') this.#refusals.keep(info, state, refusal);
     return false;
   }
 

@@ -86,7 +86,7 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
 }
 
-/** A ReadWriteOnce volume may have only one attachment. Returns it by the name of each missing one that must wait. */
+/** Maps the name of each attachment that must wait to the attachment that holds its ReadWriteOnce volume. */
 function holdersOf(
   missing: readonly VolumeAttachment[],
   existing: readonly VolumeAttachment[],

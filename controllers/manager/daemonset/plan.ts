@@ -116,12 +116,12 @@ function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current 
   ];
 }
 
-/** Replaces unavailable old pods at once, and available ones while at most `mayMiss` nodes lack an available pod. */
-function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: number): DaemonPlan {
+/** Replaces unavailable old pods at once, and available ones while at most `downMax` nodes lack an available pod. */
+function planReplacement(view: DaemonView, perNode: readonly Place[], downMax: number): DaemonPlan {
   const isUp = isUpIn(view);
   const down = perNode.filter(({ mayRun, old, current }) => mayRun && ![...old, ...current].some(isUp));
   const outdated = perNode.flatMap(({ old, current }) => (current.length === 0 ? old.slice(0, 1) : []));
-  const available = outdated.filter(isUp).slice(0, Math.max(0, mayMiss - down.length));
+  const available = outdated.filter(isUp).slice(0, Math.max(0, downMax - down.length));
   return { create: [], delete: [...outdated.filter((pod) => !isUp(pod)), ...available] };
 }
 

@@ -24,7 +24,7 @@ const isBehind = ({ metadata, status }: ReplicaSet): boolean =>
 /** The number of pods known to be available, capped at `spec.replicas` because any extra pods will be deleted. */
 const availableOf = (set: ReplicaSet): number =>
   isBehind(set) ? 0 : Math.min(set.status?.availableReplicas ?? 0, replicasOf(set));
-/** The number of pods that are surely unavailable. */
+/** The number of pods known to be unavailable. */
 const brokenOf = (set: ReplicaSet): number => (isBehind(set) ? 0 : replicasOf(set) - availableOf(set));
 const minAvailableOf = (deployment: Deployment): number =>
   wantedReplicas(deployment) - fenceposts(deployment).maxUnavailable;

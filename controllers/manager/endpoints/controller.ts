@@ -20,7 +20,7 @@ export function endpointsController(context: ControllerContext): Controller {
   const triggerTimes = new TriggerTimes();
   /** for each deleted Service, the uid of the Endpoints that it had at that moment */
   const abandoned = new Map<string, string | undefined>();
-  /** the Endpoints whose last update by us the cache does not show yet */
+  /** the keys of Endpoints that we have updated, until the cache shows the update */
   const updated = new Set<string>();
   const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
   return reconciler(context, {
@@ -29,7 +29,7 @@ export function endpointsController(context: ControllerContext): Controller {
     watches: [
       podsOfServices(informers.informer(services).lister),
       watch(endpoints, { on: ['deleted'], wakes: keyOf }),
-      // a sync between our update and its event has compared with the old Endpoints
+      // sync again when our update reaches the cache, because a sync in between saw the old Endpoints
       watch(endpoints, { on: ['updated'], when: (object) => updated.delete(keyOf(object)), wakes: keyOf }),
     ],
     // Also check all existing Endpoints, because their Service may have been deleted while no controller was running.

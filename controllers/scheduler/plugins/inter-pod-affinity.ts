@@ -86,7 +86,7 @@ export const interPodAffinityFilter: FilterPlugin<FilterState> = {
   },
 };
 
-interface Draw {
+interface WeightedTally {
   readonly tally: DomainTally;
   readonly weight: number;
 }
@@ -100,7 +100,7 @@ export interface AffinityScoring {
 
 export const interPodAffinityScore = (
   { requiredWeight, ignoresOthers }: AffinityScoring = { requiredWeight: 1, ignoresOthers: false },
-): ScorePlugin<readonly Draw[]> => ({
+): ScorePlugin<readonly WeightedTally[]> => ({
   name: 'InterPodAffinity',
   weight: 2,
   prepareScore(pod, view) {

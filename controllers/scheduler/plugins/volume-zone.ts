@@ -11,9 +11,9 @@ const renamed: Readonly<Record<string, string>> = {
 const keys = [zone, region, ...Object.keys(renamed)];
 
 /** A node label and its allowed values. */
-type Place = readonly [key: string, values: readonly string[]];
+type AllowedLabel = readonly [key: string, values: readonly string[]];
 
-const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>
+const allowedLabelsOf = ({ metadata }: PersistentVolume): AllowedLabel[] =>
   keys.flatMap((key) => {
     const value = metadata?.labels?.[key];
     const values = value?.split('__').map((each) => each.trim());
@@ -22,7 +22,7 @@ const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>
   });
 
 interface State {
-  readonly places: readonly Place[];
+  readonly allowed: readonly AllowedLabel[];
   readonly missing: string | undefined;
 }
 
@@ -36,13 +36,14 @@ export const volumeZone: FilterPlugin<State> = {
       return name ? [name] : [];
     });
     const missing = names.find((name) => storage.volumes.get(name) === undefined);
-    const places = names.flatMap((name) => allowedLabelsOf(storage.volumes.get(name) ?? {}));
-    return places.length === 0 && missing === undefined ? undefined : { places, missing };
+    const allowed = names.flatMap((name) => allowedLabelsOf(storage.volumes.get(name) ?? {}));
+    return allowed.length === 0 && missing === undefined ? undefined : { allowed, missing };
   },
   refusesAll: ({ missing }) => (missing === undefined ? undefined : `persistentvolume "${missing}" not found`),
-  filter({ places }, { labels }: NodeInfo) {
+  filter({ allowed }, { labels }: NodeInfo) {
     if (!keys.some((key) => labels[key] !== undefined)) return undefined;
-    const fits = ([key, values]: Place): boolean => values.includes(labels[key] ?? labels[renamed[key] ?? ''] ?? '');
-    return places.every(fits) ? undefined : 'node(s) had no available volume zone';
+    const fits = ([key, values]: AllowedLabel): boolean =>
+      values.includes(labels[key] ?? labels[renamed[key] ?? ''] ?? '');
+    return allowed.every(fits) ? undefined : 'node(s) had no available volume zone';
   },
 };
