@@ -74,7 +74,14 @@ export function installedMode(): ProxyMode | 'userspace' {
 
 /** Chooses the backend for Services: nftables, else iptables, else forwarding in this process. */
 export function chooseBackend({ mode, run, ...options }: BackendOptions): ServiceBackend {
-  const { families, log } = options;
+  const { families, log, nodePortAddresses = [] } = options;
+  if (nodePortAddresses.includes('primary')) {
+    log.warn(
+      {},
+      'nodePortAddresses "primary" is not supported, so NodePorts open on all addresses; list IP ranges instead',
+    );
+    return chooseBackend({ ...options, mode, run, nodePortAddresses: [] });
+  }
   // tests pass their own `run`, which receives the nftables rules
   if (run !== undefined) return new KernelServices({ ...options, run });
   const chosen = mode ?? installedMode();
@@ -84,7 +91,11 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
       log,
     );
   }
-  const forwarder = (): ServiceBackend => new Forwarder(families, log);
+  const forwarder = (): ServiceBackend => {
+    if (nodePortAddresses.length > 0)
+      log.warn({}, 'nodePortAddresses needs nftables or iptables; NodePorts open on all addresses');
+    return new Forwarder(families, log);
+  };
   if (chosen === 'userspace') return forwarder();
   const fallback = mode === undefined ? forwarder : undefined;
   return new CheckedBackend(

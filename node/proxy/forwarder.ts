@@ -10,6 +10,7 @@ import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { Family } from './endpoint-places.ts';
+import { isProxied } from './service-addresses.ts';
 
 /** The routing protocol number (`proto` in `ip route`) that marks our routes. */
 const routeProtocol = 77;
@@ -126,6 +127,8 @@ export class Forwarder implements ServiceBackend {
   readonly #log: Log;
   readonly #listeners = new Map<string, Listener>();
   #hosts: ReadonlySet<string> = new Set();
+  /** the Services with `loadBalancerSourceRanges`, each of which has caused a warning */
+  #restricted: ReadonlySet<string> = new Set();
 
   constructor(families: readonly Family[], log: Log) {
     this.#families = families;
@@ -133,6 +136,12 @@ export class Forwarder implements ServiceBackend {
   }
 
   async write(_changed: readonly string[], state: ServiceState): Promise<void> {
+    const restricted = state.services
+      .filter((service) => service.spec?.loadBalancerSourceRanges?.length && isProxied(service))
+      .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+    for (const service of restricted.filter((key) => !this.#restricted.has(key)))
+      this.#log.warn({ service }, 'loadBalancerSourceRanges needs nftables or iptables; all clients can connect');
+    this.#restricted = new Set(restricted);
     const ofFamily = (family: Family): ForwardedPort[] =>
       state.services.flatMap((service) => forwardedPorts(service, state.slicesOf(service), family, state.view));
     await this.#set(this.#families.flatMap(ofFamily));
