@@ -2,19 +2,21 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { freePort } from '../../testing/ports.ts';
 import { HealthServers, healthPortOf, listenAt } from './health-servers.ts';
 
-void t.test('a health port that was in use opens at the next sync', async (t) => {
+void t.test('a health port that was in use opens once it is free, without another sync', async (t) => {
   const port = await freePort();
   const other = createServer().listen(port);
   await once(other, 'listening');
-  const servers = new HealthServers(silentLog);
+  const clock = new TestClock();
+  const servers = new HealthServers(silentLog, clock);
   t.teardown(() => servers.stop());
   const wanted = new Map([[port, { namespace: 'n', name: 'web', localEndpoints: 1 }]]);
   servers.set(wanted);
   await once(other.close(), 'close');
-  servers.set(wanted);
+  clock.advance(2000);
   t.hasStrict(await (await fetch(`http://127.0.0.1:${port}`)).json(), { localEndpoints: 1 });
 });
 

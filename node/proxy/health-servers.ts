@@ -4,6 +4,7 @@
  */
 import { createServer, type Server } from 'node:http';
 import type { Service } from '../../api/types/core-v1.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isProxied } from './service-addresses.ts';
 
@@ -22,12 +23,15 @@ export function healthPortOf(service: Service): number | undefined {
     : undefined;
 }
 
+const listenRetryMs = 2000;
+
 interface Open {
   readonly server: Server;
   health: ServiceHealth;
+  readonly cancelRetry: () => void;
 }
 
-function listen(port: number, health: ServiceHealth, log: Log): Open {
+function listen(port: number, health: ServiceHealth, log: Log, clock: Clock): Open {
   const server = createServer((_request, response) => {
     const { namespace, name, localEndpoints } = open.health;
     const body = JSON.stringify({ service: { namespace, name }, localEndpoints, serviceProxyHealthy: true });
@@ -38,37 +42,41 @@ function listen(port: number, health: ServiceHealth, log: Log): Open {
     });
     response.end(body);
   });
-  const open: Open = { server, health };
-  server.on('error', (error) =>
+  const cancelRetry = clock.every(listenRetryMs, () => server.listen(port));
+  const open: Open = { server, health, cancelRetry };
+  server.once('error', (error) =>
     log.warn(
       { port, service: `${health.namespace}/${health.name}`, error: error.message },
       'cannot serve health checks',
     ),
   );
-  server.listen(port);
+  server.on('error', () => {}); // failed retries are not logged
+  server.once('listening', cancelRetry).listen(port);
   return open;
 }
 
 export class HealthServers {
   readonly #log: Log;
+  readonly #clock: Clock;
   readonly #open = new Map<number, Open>();
 
-  constructor(log: Log) {
+  constructor(log: Log, clock: Clock = systemClock) {
     this.#log = log;
+    this.#clock = clock;
   }
 
   /** Opens or updates the `wanted` health ports, and closes the other ones. */
   set(wanted: ReadonlyMap<number, ServiceHealth>): void {
-    for (const [port, { server }] of this.#open) {
+    for (const [port, { server, cancelRetry }] of this.#open) {
       if (wanted.has(port)) continue;
       this.#open.delete(port);
+      cancelRetry();
       server.close();
       server.closeAllConnections();
     }
     for (const [port, health] of wanted) {
       const open = this.#open.get(port);
-      // listen on a new port, or retry one that could not be opened last time
-      if (open?.server.listening !== true) this.#open.set(port, listen(port, health, this.#log));
+      if (open === undefined) this.#open.set(port, listen(port, health, this.#log, this.#clock));
       else open.health = health;
     }
   }
