@@ -10,8 +10,8 @@ export class ConfigurationError extends Error {
 /** A configuration field: its default, how to parse it, and how to display it. */
 export interface Field<T> {
   readonly fallback: T;
-  /** throws ConfigurationError */
-  readonly read: (name: string, value: unknown) => T;
+  /** throws ConfigurationError; adds the names of nested fields that have no effect to `ignored` */
+  readonly read: (name: string, value: unknown, ignored?: string[]) => T;
   readonly show: (value: T) => unknown;
 }
 

@@ -7,6 +7,23 @@ export interface PriorityGrace {
   readonly shutdownGracePeriodSeconds: number;
 }
 
+/** As in Kubernetes, a missing number is 0, and an unknown field does not stop the kubelet. */
+const priorityGraces: Field<readonly PriorityGrace[]> = {
+  ...objects<PriorityGrace>(),
+  read: (name, value, ignored) => {
+    const entries = objects().read(name, value);
+    return entries.map((entry, i) => {
+      const grace = { priority: 0, shutdownGracePeriodSeconds: 0 };
+      for (const [key, given] of Object.entries(entry)) {
+        if (Object.hasOwn(grace, key) && Number.isFinite(Number(given)))
+          grace[key as keyof PriorityGrace] = Number(given);
+        else ignored?.push(`${name}[${i}].${key}`);
+      }
+      return grace;
+    });
+  },
+};
+
 const seconds = 1000;
 const minutes = 60 * seconds;
 
@@ -73,7 +90,7 @@ export const fields = {
   // node shutdown and container restarts
   shutdownGracePeriod: duration(0),
   shutdownGracePeriodCriticalPods: duration(0),
-  shutdownGracePeriodByPodPriority: objects<PriorityGrace>(),
+  shutdownGracePeriodByPodPriority: priorityGraces,
   'crashLoopBackOff.maxContainerRestartPeriod': duration(300 * seconds),
 };
 

@@ -97,3 +97,20 @@ void t.test('shownSettings nests fields and writes durations like Go', (t) => {
   });
   t.end();
 });
+
+void t.test('unusable fields of shutdownGracePeriodByPodPriority count as 0, and are listed as ignored', async (t) => {
+  const { settings, ignored } = readConfiguration(`${head}shutdownGracePeriodByPodPriority:
+- { shutdownGracePeriodSeconds: "30" }
+- { priority: 1, shutdownGracePeriodSecond: 10 }
+- { priority: 2, shutdownGracePeriodSeconds: 10s }
+`);
+  t.strictSame(settings.shutdownGracePeriodByPodPriority, [
+    { priority: 0, shutdownGracePeriodSeconds: 30 },
+    { priority: 1, shutdownGracePeriodSeconds: 0 },
+    { priority: 2, shutdownGracePeriodSeconds: 0 },
+  ]);
+  t.strictSame(ignored, [
+    'shutdownGracePeriodByPodPriority[1].shutdownGracePeriodSecond',
+    'shutdownGracePeriodByPodPriority[2].shutdownGracePeriodSeconds',
+  ]);
+});

@@ -68,7 +68,7 @@ export function readConfiguration(source: string): ReadConfiguration {
     const field = Object.hasOwn(fields, name) ? (fields as Record<string, unknown>)[name] : undefined;
     if (field !== undefined) {
       if (value === null || value === '') continue;
-      settings[name] = (field as Field<unknown>).read(name, value);
+      settings[name] = (field as Field<unknown>).read(name, value, ignored);
       given.add(name);
     } else if (withoutEffect.has(name)) {
       if (!isEmpty(value)) ignored.push(name);
