@@ -93,7 +93,7 @@ export class Housekeeping {
     const { clock, log, settings } = this.#options;
     const logs = new LogRotation(this.#options);
     this.#options.history.start();
-    if (this.#shutdown.isEnabled) this.#watch = watchShutdown(() => this.shutDown(), log);
+    if (this.#shutdown.isEnabled) this.#watch = watchShutdown(this.#shutdown, log);
     const every = (periodMs: number, what: string, action: () => Promise<void>): Repeated =>
       repeat({ clock, log, periodMs, what }, action);
     this.#rounds = [

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Log } from '../../../base/log.ts';
+import type { NodeShutdown } from './node-shutdown.ts';
 
 export interface ShutdownWatch {
   stop(): void;
@@ -10,41 +11,55 @@ export interface ShutdownWatch {
 
 const match = "type='signal',interface='org.freedesktop.login1.Manager',member='PrepareForShutdown'";
 
-/** True for a line of `busctl --json=short monitor` that announces a shutdown. */
-export function isShutdownSignal(line: string): boolean {
+/** Parses a line of `busctl --json=short monitor`: true if a shutdown begins, and false if it is cancelled. */
+function shutdownSignalIn(line: string): boolean | undefined {
   try {
     const { member, payload } = JSON.parse(line) as { member?: string; payload?: { data?: unknown[] } };
-    return member === 'PrepareForShutdown' && payload?.data?.[0] === true;
+    return member === 'PrepareForShutdown' ? payload?.data?.[0] === true : undefined;
   } catch {
-    return false; // busctl also prints other lines
+    return undefined; // busctl also prints other lines
   }
 }
 
-/** Calls `act` when a shutdown begins, and delays the shutdown until `act` resolves. Warns if systemd is missing. */
-export function watchShutdown(act: () => Promise<void>, log: Log): ShutdownWatch {
-  const children: ChildProcess[] = [];
-  const start = (program: string, args: readonly string[]): ChildProcess => {
-    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] });
-    child.on('error', () =>
-      log.warn({ program }, 'cannot reach systemd-logind; pods will not stop gracefully at shutdown'),
-    );
-    children.push(child);
-    return child;
-  };
+/** Starts one of systemd's programs, and warns if it fails to start or ends by itself. */
+function start(program: string, args: readonly string[], log: Log): ChildProcess {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  let error = '';
+  child.on('error', ({ message }) => (error = message));
+  child.stderr?.on('data', (chunk: Buffer) => (error = chunk.toString().trim()));
+  child.on('close', () => {
+    if (!child.killed)
+      log.warn({ program, error }, 'cannot reach systemd-logind; pods will not stop gracefully at shutdown');
+  });
+  return child;
+}
+
+/** Tells `shutdown` when the machine's shutdown begins or is cancelled. The machine waits until `begin` resolves. */
+export function watchShutdown(shutdown: Pick<NodeShutdown, 'begin' | 'cancel'>, log: Log): ShutdownWatch {
   const why = 'Kubelet needs time to handle node shutdown';
-  const lock = start('systemd-inhibit', [
-    '--what=shutdown',
-    '--mode=delay',
-    '--who=kubelet',
-    `--why=${why}`,
-    'sleep',
-    'infinity',
-  ]);
-  const monitor = start('busctl', ['--system', '--json=short', `--match=${match}`, 'monitor']);
-  if (monitor.stdout) {
-    createInterface({ input: monitor.stdout }).on('line', (line) => {
-      if (isShutdownSignal(line)) void act().finally(() => lock.kill());
-    });
-  }
-  return { stop: () => children.forEach((child) => child.kill()) };
+  const lockArgs = ['--what=shutdown', '--mode=delay', '--who=kubelet', `--why=${why}`, 'sleep', 'infinity'];
+  let lock = start('systemd-inhibit', lockArgs, log);
+  const monitor = start('busctl', ['--system', '--json=short', `--match=${match}`, 'monitor'], log);
+  let isStopped = false;
+  // one signal at a time, so a cancellation takes effect after the pods have ended
+  const follow = async (lines: AsyncIterable<string>): Promise<void> => {
+    for await (const line of lines) {
+      const begins = shutdownSignalIn(line);
+      if (begins === undefined || isStopped) continue;
+      if (begins) await shutdown.begin().finally(() => lock.kill());
+      else {
+        shutdown.cancel();
+        lock.kill();
+        lock = start('systemd-inhibit', lockArgs, log);
+      }
+    }
+  };
+  if (monitor.stdout) void follow(createInterface({ input: monitor.stdout }));
+  return {
+    stop() {
+      isStopped = true;
+      lock.kill();
+      monitor.kill();
+    },
+  };
 }

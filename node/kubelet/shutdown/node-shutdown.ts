@@ -15,7 +15,7 @@ export interface NodeShutdownOptions {
   readonly end: (pod: Pod, failure: Required<Failure>) => void;
   /** returns true if no process of the pod is left */
   readonly hasEnded: (pod: Pod) => boolean;
-  /** called when the node begins to refuse pods, so that the kubelet updates the node's status */
+  /** called when the node starts or stops refusing pods, so that the kubelet updates the node's status */
   readonly changed: () => void;
 }
 
@@ -54,6 +54,13 @@ export class NodeShutdown {
   begin(): Promise<void> {
     this.#running ??= this.#endPods();
     return this.#running;
+  }
+
+  /** Accepts pods again, because the machine keeps running. */
+  cancel(): void {
+    this.#running = undefined;
+    this.#options.log.info({}, 'the shutdown was cancelled; accepting pods again');
+    this.#options.changed();
   }
 
   async #endPods(): Promise<void> {

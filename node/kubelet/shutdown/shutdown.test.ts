@@ -1,10 +1,15 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import t from 'tap';
+import type { Test } from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
-import { isShutdownSignal } from './logind.ts';
+import { Housekeeping } from '../housekeeping/housekeeping.ts';
 import { NodeShutdown } from './node-shutdown.ts';
 import { planShutdown, shutdownMs } from './plan-shutdown.ts';
 
@@ -71,11 +76,46 @@ void t.test(
   },
 );
 
-void t.test('isShutdownSignal recognizes logind’s signal', (t) => {
+/** Starts a node's housekeeping, with shell scripts in place of systemd's programs. They run in `folder`. */
+function startWithMocks(t: Test, scripts: { 'systemd-inhibit': string; busctl: string }) {
+  const folder = t.testdir();
+  const { PATH } = process.env;
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(folder, name), `#!/bin/sh\nPATH='${PATH}'\ncd "\${0%/*}"\n${script}`, { mode: 0o755 });
+  process.env['PATH'] = folder;
+  const warnings: object[] = [];
+  const node = new Housekeeping({
+    clock: new TestClock(),
+    log: { ...silentLog, warn: (fields: object) => warnings.push(fields) },
+    settings: twoPeriods,
+    history: { start: () => {}, stop: () => {} },
+    pods: () => [],
+    changed: () => {},
+  } as never);
+  node.start();
+  t.teardown(() => node.stop().finally(() => (process.env['PATH'] = PATH)));
+  return { node, folder, warnings };
+}
+
+void t.test('the kubelet logs why systemd-inhibit or busctl has failed', async (t) => {
+  const fails = 'echo Access denied >&2; exit 1';
+  const { warnings } = startWithMocks(t, { 'systemd-inhibit': fails, busctl: fails });
+  await eventually('both are reported', () => warnings.length === 2);
+  t.hasStrict(warnings, [{ error: 'Access denied' }, { error: 'Access denied' }]);
+});
+
+void t.test('after a cancelled shutdown, the node accepts pods and takes the inhibitor lock again', async (t) => {
   const signal = (begins: boolean): string =>
     JSON.stringify({ type: 'signal', member: 'PrepareForShutdown', payload: { type: 'b', data: [begins] } });
-  t.ok(isShutdownSignal(signal(true)));
-  t.notOk(isShutdownSignal(signal(false)), 'this signal reports a cancelled shutdown');
-  t.notOk(isShutdownSignal('Monitoring bus message stream.'));
-  t.end();
+  const { node, folder, warnings } = startWithMocks(t, {
+    'systemd-inhibit': '[ -e cancel ] && touch locked-again; exec sleep 600',
+    busctl: `echo Monitoring bus message stream.; echo '${signal(true)}'
+      until [ -e cancel ]; do sleep 0.02; done
+      echo '${signal(false)}'; exec sleep 600`,
+  });
+  await eventually('the node refuses pods', () => node.refusal !== undefined);
+  writeFileSync(join(folder, 'cancel'), '');
+  await eventually('the node accepts pods', () => node.refusal === undefined);
+  await eventually('it holds the lock', () => existsSync(join(folder, 'locked-again')));
+  t.strictSame(warnings, []);
 });
