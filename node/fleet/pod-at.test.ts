@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { newRecord } from '../kubelet/plan/pod-record.ts';
 import { podStatus } from '../kubelet/status/pod-status.ts';
-import { podAfterStop, podAt } from './pod-at.ts';
+import { podAfterStop, podAt, runsUntil } from './pod-at.ts';
 import type { PodMoment } from './pod-at.ts';
 
 const shell = (name: string, script: string) => ({ name, image: 'box', command: ['sh', '-c', script] });
@@ -113,4 +113,11 @@ void t.test('podAfterStop ends a pod with SIGTERM, or with SIGKILL when its grac
   t.strictSame(ends('term=0 stop-after=2s'), [3000, 0, 'Succeeded']);
   t.strictSame(ends('term=ignore'), [31_000, 137, 'Failed']);
   t.end();
+});
+
+void t.test('the back-off of a container that crashes every 400 s stays at five minutes', async (t) => {
+  for (let hours = 2; hours < 10; hours++) {
+    const { last, previous } = runsUntil({ exit: { code: 1, afterMs: 400_000 } }, () => true, 0, hours * 3_600_000);
+    t.equal(last.startedMs - (previous?.endedMs ?? 0), 300_000);
+  }
 });

@@ -4,7 +4,7 @@ import { containerState, sandboxState } from '../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../kubelet/plan/observed-pod.ts';
 import { reportedIps } from '../kubelet/status/pod-ips.ts';
 import type { Failure, Waiting } from '../kubelet/plan/pod-record.ts';
-import { backoffLeftMs, nextBackoff } from '../kubelet/plan/restart-backoff.ts';
+import { backoffLeftMs, nextBackoff, restartDelayMsMax } from '../kubelet/plan/restart-backoff.ts';
 import type { BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
@@ -62,7 +62,7 @@ export function runsUntil(
     if (!restarts(exit.code)) return { last, previous, backoff: undefined, nextMs: undefined };
     const againMs = endMs + backoffLeftMs(backoff, endMs, endMs);
     if (againMs > nowMs) return { last, previous, backoff, nextMs: againMs };
-    backoff = nextBackoff(backoff, againMs);
+    backoff = nextBackoff(backoff, againMs, restartDelayMsMax, endMs);
     [previous, startedMs] = [last, againMs];
   }
 }

@@ -209,7 +209,9 @@ void t.test('the restart back-off grows from ten seconds to five minutes, and re
   t.equal(nextBackoff(entry, 600_001).delayMs, 10_000);
   const short = nextBackoff(nextBackoff(undefined, 0, 5000), 0, 5000);
   t.equal(short.delayMs, 5000, 'the configured maximum limits the delay');
-  t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'with a shorter maximum, the back-off resets sooner');
+  t.equal(backoffLeftMs(short, 9000, 10_001), 3999, 'a shorter maximum does not reset the back-off sooner');
+  t.equal(backoffLeftMs(entry, 400_000, 650_000), 50_000, 'the time after the exit does not count toward a reset');
+  t.equal(nextBackoff(entry, 700_000, 300_000, 400_000).delayMs, 300_000);
   t.strictSame([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
   t.end();
 });

@@ -26,8 +26,8 @@ export type Action =
       readonly attempt: number;
       readonly sandboxId: string;
       readonly round: number;
-      /** true if this is a restart after an exit, which increases the container's restart back-off */
-      readonly backsOff: boolean;
+      /** for a restart, when the previous run exited. A restart increases the container's back-off */
+      readonly exitedMs?: number | undefined;
     }
   | StopAction
   | { readonly type: 'resize-container'; readonly id: string; readonly container: Container }

@@ -153,7 +153,7 @@ void t.test('an exit code can restart all containers, init containers first', (t
     t.strictSame([statusOf(pod(spec), state).phase, restarting(state)], [phase, condition], name);
   }
   t.match(next(pod(spec), observed([...first, found('d', running)])).actions, [{ graceMs: 0, withoutHook: true }]);
-  t.match(next(pod(spec), observed([...first, failed('d', 137)])).actions, [{ round: 1, backsOff: false }]);
+  t.match(next(pod(spec), observed([...first, failed('d', 137)])).actions, [{ round: 1, exitedMs: undefined }]);
   t.hasStrict(statusOf(pod(spec), observed([...first, failed('d', 137)])).containerStatuses, [
     { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 42 } } },
     { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 137 } } },

@@ -178,7 +178,7 @@ void t.test('an init container that was stopped for a new image runs again, even
 });
 
 void t.test('plan waits for the end of a back-off', (t) => {
-  const restarts = new Map([['c', { delayMs: 20_000, updatedMs: nowMs - 5000, maxMs: 300_000 }]]);
+  const restarts = new Map([['c', { delayMs: 20_000, updatedMs: nowMs - 5000 }]]);
   const input = {
     pod: pod(),
     observed: observed([found('c', exited)]),

@@ -101,7 +101,7 @@ class Planner {
       attempt: newest ? newest.metadata.attempt + 1 : 0,
       sandboxId: this.#sandboxId,
       round: this.#round,
-      backsOff: after !== undefined,
+      exitedMs: after && finishedMsOf(after),
     });
     this.#waitsForHook = container.lifecycle?.postStart !== undefined;
   }

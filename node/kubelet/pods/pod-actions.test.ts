@@ -130,7 +130,7 @@ void t.test('a container starts with the handler of its sandbox, even if the Run
   const container = { name: 'c', image: 'i:1' };
   const pod = { spec: { runtimeClassName: 'gone', hostUsers: false, containers: [container] } };
   const sandboxes = [{ id: 's', runtimeHandler: 'crun', metadata: {}, annotations: {} }];
-  const start = { type: 'start-container', container, attempt: 0, sandboxId: 's', round: 0, backsOff: false } as const;
+  const start = { type: 'start-container', container, attempt: 0, sandboxId: 's', round: 0 } as const;
   await actions.perform({ ...newRecord('u'), pod }, { sandboxes, containers: [] } as unknown as ObservedPod, start);
   t.strictSame(calls, ['ImageStatus', 'CreateContainer', 'StartContainer']);
 });

@@ -284,14 +284,15 @@ export class PodActions {
     const pod = record.pod && allocatedPod(record.pod, record.resizePending);
     const { signal } = record.termination;
     if (pod === undefined || signal.aborted) return;
-    const { attempt, sandboxId, round, backsOff } = action;
+    const { attempt, sandboxId, round, exitedMs } = action;
     const container = allContainers(pod).find(({ name }) => name === action.container.name) ?? action.container;
     const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
     const podIps = podIpsOf(pod, sandbox, hostIps);
     const event = this.#eventsOf(pod, container.name);
     const countRestart = (): void => {
       const before = record.restarts.get(container.name);
-      if (backsOff) record.restarts.set(container.name, nextBackoff(before, elapsedMs(clock), restartDelayMsMax));
+      if (exitedMs !== undefined)
+        record.restarts.set(container.name, nextBackoff(before, elapsedMs(clock), restartDelayMsMax, exitedMs));
     };
     try {
       if (attempt > 0) await this.refreshVolumes(record, pod);
