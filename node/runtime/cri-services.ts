@@ -15,18 +15,19 @@ import { criServiceMethods } from '../cri/service-methods.ts';
 import type { CriHandlers } from '../cri/service-methods.ts';
 import { containerState, sandboxState } from '../cri/types.ts';
 import type { FilesystemUsage, Image } from '../cri/types.ts';
-import { diskUsages } from './container/disk-usage.ts';
 import { execSync } from './container/exec-sync.ts';
 import type { StoredImage } from '../images/image-store.ts';
 import type { OciContainerRuntime } from './oci-container-runtime.ts';
 import { runtimeHandlers } from './pod/sandboxes.ts';
+import { DiskUsages } from './stats/disk-usages.ts';
 import { metricDescriptors, metricsOf } from './stats/metrics.ts';
 import { RuntimeStats } from './stats/runtime-stats.ts';
 
 export const runtimeName = 'kuorum';
 
 function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
-  const { folder, images } = runtime.options;
+  const { folder, images, clock } = runtime.options;
+  const disks = new DiskUsages(clock);
   const oci = runtime.commands.runtime;
   return {
     Version: () => ({ version: '0.1.0', runtimeName, runtimeVersion: version, runtimeApiVersion: 'v1' }),
@@ -55,8 +56,7 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
       return {};
     },
     ImageFsInfo: async () => {
-      const written = join(folder, 'containers');
-      const containers = (await diskUsages([written]))(written);
+      const containers = await disks.of(join(folder, 'containers'));
       const { files } = await statfs(folder);
       const usage = (mountpoint: string, usedBytes: number, inodes: number): FilesystemUsage => ({
         timestamp: nanoseconds(runtime.nowMs),
