@@ -1,6 +1,11 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import t from 'tap';
+import { eventually } from '../../../testing/eventually.ts';
 import { freePort } from '../../../testing/ports.ts';
 import { protocolNumber } from '../../cri/types.ts';
 import { HostPorts } from './host-ports.ts';
@@ -29,4 +34,28 @@ void t.test('a UDP host port keeps answering new clients when its flow table is 
     client.close();
   }
   t.strictSame(answers, queries);
+});
+
+void t.test('a TCP host port recovers after its relay has failed to start, or has died', async (t) => {
+  const hostIp = '127.0.0.1';
+  const pod = createServer((socket) => socket.end('a'));
+  await once(pod.listen(0, hostIp), 'listening');
+  const folder = t.testdir();
+  const ports = new HostPorts(folder, 'mock');
+  const { PATH } = process.env;
+  process.env['PATH'] = folder;
+  t.teardown(() => {
+    process.env['PATH'] = PATH;
+    pod.close();
+    return ports.closeAll();
+  });
+  const hostPort = await freePort();
+  const containerPort = (pod.address() as AddressInfo).port;
+  await ports.open('p', [hostIp], [{ protocol: protocolNumber['TCP']!, hostIp, hostPort, containerPort }]);
+  const answer = (): Promise<string> => text(connect(hostPort, hostIp)).catch(() => '');
+  t.equal(await answer(), '', 'nsenter is missing');
+  writeFileSync(join(folder, 'nsenter'), '#!/bin/sh\necho $$ > "$0.pid"; shift; exec "$@"', { mode: 0o755 });
+  t.equal(await answer(), 'a');
+  process.kill(Number(readFileSync(join(folder, 'nsenter.pid'), 'utf8')), 'SIGKILL');
+  await eventually('a new relay answers', async () => (await answer()) === 'a');
 });

@@ -137,7 +137,7 @@ export class HostPorts {
 
   async closeAll(): Promise<void> {
     for (const podId of this.#open.keys()) this.close(podId);
-    await (await this.#dialer)?.close();
+    await (await this.#dialer?.catch(() => undefined))?.close();
   }
 
   #openOne(mapping: PortMapping, route: Route): Promise<Closing> {
@@ -151,7 +151,11 @@ export class HostPorts {
   }
 
   async #dialThere(port: number, host: string): Promise<Socket> {
-    this.#dialer ??= NetworkDialer.start(this.#folder, this.#network ?? '');
+    if (this.#dialer === undefined) {
+      const forget = (): void => (this.#dialer = undefined);
+      this.#dialer = NetworkDialer.start(this.#folder, this.#network ?? '', forget);
+      this.#dialer.catch(forget);
+    }
     return (await this.#dialer).dial(port, host);
   }
 }

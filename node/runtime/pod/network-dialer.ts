@@ -51,8 +51,8 @@ export class NetworkDialer {
     this.#child = child;
   }
 
-  /** Starts the relay, with its socket in `folder`. */
-  static async start(folder: string, networkNamespace: string): Promise<NetworkDialer> {
+  /** Starts the relay, with its socket in `folder`. Calls `onExit` if the relay exits after a successful start. */
+  static async start(folder: string, networkNamespace: string, onExit = (): void => {}): Promise<NetworkDialer> {
     const path = socketPathFor(join(folder, `dial-${newId().slice(0, 12)}.sock`));
     const args = [`--net=${networkNamespace}`, process.execPath, '-e', relay, path];
     const child = spawn('nsenter', args, { stdio: ['pipe', 'pipe', 'ignore'], env: { PATH: process.env['PATH'] } });
@@ -61,6 +61,7 @@ export class NetworkDialer {
     });
     exited.catch(() => {});
     await Promise.race([once(child.stdout, 'data'), exited]);
+    exited.catch(onExit);
     return new NetworkDialer(path, child);
   }
 
