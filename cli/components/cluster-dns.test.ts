@@ -5,6 +5,7 @@ import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 import { freePorts } from '../../testing/ports.ts';
+import { upstreamOf } from './cluster-dns.ts';
 
 void t.test('kuorum dns resolves a cluster’s names, and serves metrics', async (t) => {
   const server = await startTestServer();
@@ -32,4 +33,13 @@ void t.test('kuorum dns resolves a cluster’s names, and serves metrics', async
   const taken = await kuorum(['dns', `--kubeconfig=${kubeconfig}`, ...flags]);
   t.match(taken, { code: 1, stderr: new RegExp(`cannot listen on 127\\.0\\.0\\.1:${port}: .*EADDRINUSE`) });
   t.match(await kuorum(['dns', '--bind=localhost']), { code: 1, stderr: /--bind must list IP addresses/ });
+});
+
+void t.test('kuorum dns does not forward to an address that it listens on', async (t) => {
+  const servers = ['127.0.0.1', '127.0.0.53', '::1', '203.0.113.7'];
+  const upstream = (host: string, port = 53) => upstreamOf({ list: () => servers } as never, [{ host, port }])();
+  t.strictSame(upstream('127.0.0.1'), ['127.0.0.53', '::1', '203.0.113.7']);
+  t.strictSame(upstream('0.0.0.0'), ['::1', '203.0.113.7']);
+  t.strictSame(upstream('::'), ['127.0.0.1', '127.0.0.53', '203.0.113.7']);
+  t.strictSame(upstream('0.0.0.0', 5353), servers);
 });

@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { inClusterConfig } from '../../client/in-cluster-config.ts';
@@ -10,6 +11,7 @@ import type { Target } from '../../base/net/connect-target.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
+import { isLoopback } from '../../node/ports/plan-host-ports.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
@@ -32,14 +34,29 @@ function clientFrom(kubeconfig: string | undefined): KubeClient {
   return createKubeClient({ ...config, userAgent: 'kuorum-dns' });
 }
 
+/** True if a socket that is bound to `host` receives the packets for `address`. */
+function listensAt(host: string, address: string): boolean {
+  if (host === address) return true;
+  if (host !== (isIP(address) === 6 ? '::' : '0.0.0.0')) return false;
+  return (
+    isLoopback(address) || Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
+  );
+}
+
 /** Returns the upstream nameservers. It excludes this process, which must not forward queries to itself. */
-function upstreamOf(values: FlagValues, own: readonly Target[]): () => readonly string[] {
+export function upstreamOf(values: FlagValues, own: readonly Target[]): () => readonly string[] {
   const given = values.list('upstream');
   const wrong = given.find((server) => isIP(server) === 0);
   if (wrong !== undefined) throw new UserError(`--upstream must list IP addresses, not "${wrong}"`);
-  const isOwn = (server: string): boolean => own.some(({ host, port }) => port === dnsPort && host === server);
+  const isOwn = (server: string): boolean => own.some(({ host, port }) => port === dnsPort && listensAt(host, server));
   const servers = given.length > 0 ? () => given : nameserversIn('/etc/resolv.conf');
-  return () => servers().filter((server) => !isOwn(server));
+  // listing the network interfaces is too slow to repeat for each query
+  let last: { all: readonly string[]; others: readonly string[] } | undefined;
+  return () => {
+    const all = servers();
+    if (last?.all !== all) last = { all, others: all.filter((server) => !isOwn(server)) };
+    return last.others;
+  };
 }
 
 interface Status {
@@ -76,6 +93,8 @@ export async function runDns(values: FlagValues): Promise<void> {
   const addresses = values.list('bind').map((text) => addressFrom('bind', text, dnsPort));
   const statusAddresses = values.list('status-bind-address').map((text) => addressFrom('status-bind-address', text));
   const upstream = upstreamOf(values, addresses);
+  if (upstream().length === 0)
+    log.warn({}, 'the only upstream nameserver is this process, so outside names do not resolve; set --upstream');
   const domain = values.text('cluster-domain').toLowerCase().replace(/\.$/, '');
   const client = clientFrom(values.optional('kubeconfig'));
   exitOnUncaughtError(log);
