@@ -176,7 +176,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Replic
   const isTemporary = options.dataDir === undefined;
   const { dataDir, logDir, host } = startHost(options.dataDir === undefined ? undefined : resolve(options.dataDir));
   const end = async (keep: boolean): Promise<void> => {
-    if (keep) await host.call('keepFolder');
+    if (keep) await host.call('keepFolder').catch(() => {}); // fails only if the cluster has ended already
     await host.end();
     if (isTemporary && !keep) rmSync(dataDir, { recursive: true, force: true });
   };
