@@ -1,5 +1,6 @@
 import { isReady } from '../../api/meta/conditions.ts';
 import { isPodFinished } from '../../api/pods/pod-phase.ts';
+import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -42,7 +43,8 @@ function isSettled(pod: Pod): boolean {
   // a readiness gate can make a ready pod unready at any time
   if (pod.spec?.readinessGates?.length) return false;
   const deadline = pod.spec?.activeDeadlineSeconds;
-  return isReady(pod) && deadline === undefined && (pod.spec?.containers ?? []).every((c) => !processOf(pod, c).exit);
+  const running = [...(pod.spec?.initContainers ?? []).filter(isSidecar), ...(pod.spec?.containers ?? [])];
+  return isReady(pod) && deadline === undefined && running.every((c) => !processOf(pod, c).exit);
 }
 
 const hasRun = ({ status }: Pod): boolean =>

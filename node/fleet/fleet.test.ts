@@ -167,3 +167,9 @@ void t.test('a fleet deletes a pod under a hold, so that the API refuses the del
   await eventually('the pod is gone', () => get('a') === undefined);
   t.ok(wasHeld);
 });
+
+void t.test('a sidecar that exits after its pod has become ready restarts', async (t) => {
+  const { create, get } = await start(t, 1);
+  create('a', 'node-0', { initContainers: [{ ...sidecar, command: ['sleep', '1.2'] }] });
+  await t.resolves(eventually('it restarts', () => get('a')?.status?.initContainerStatuses?.[0]?.restartCount));
+});
