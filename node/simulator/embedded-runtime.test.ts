@@ -1,9 +1,12 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { containerState } from '../cri/types.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { containerState, sandboxState } from '../cri/types.ts';
 import { EmbeddedRuntime } from './embedded-runtime.ts';
 
 void t.test('a container logs its last line, even if time passes between two clock reads at its exit', async (t) => {
@@ -64,4 +67,38 @@ void t.test('resuming a container does not duplicate log lines, even if its old 
     }
     t.match(readFileSync(join(folder, config.logPath), 'utf8'), /^\S+ stdout F hello\n$/, name);
   }
+});
+
+async function runScript(t: Test, script: string) {
+  const clock = new TestClock();
+  const statePath = join(t.testdir(), 'state.json');
+  const runtime = await EmbeddedRuntime.open({ statePath, podCidr: '10.1.2.0/24', clock, log: silentLog });
+  t.teardown(() => runtime.close());
+  const common = { metadata: { name: 'p', uid: 'p', namespace: 'default', attempt: 0 }, labels: {}, annotations: {} };
+  const sandbox = runtime.runSandbox({ ...common, hostname: 'p', logDirectory: '' }, '');
+  runtime.pullImage('busybox', {});
+  const config = { ...common, image: { image: 'busybox' }, command: ['sh', '-c', script], logPath: '' };
+  const id = runtime.createContainer(sandbox, config);
+  runtime.startContainer(id);
+  return { clock, statePath, runtime, sandbox, id };
+}
+
+void t.test('stops and removals accept the short ids that crictl shows', async (t) => {
+  const { runtime, sandbox, id } = await runScript(t, 'sleep 3600');
+  await runtime.stopContainer(id.slice(0, 13), 0);
+  t.equal(runtime.container(id).state, containerState.exited);
+  runtime.removeContainer(id.slice(0, 13));
+  t.equal(runtime.containers.size, 0);
+  runtime.stopSandbox(sandbox.slice(0, 13));
+  t.equal(runtime.sandbox(sandbox).state, sandboxState.notReady);
+  runtime.removeSandbox(sandbox.slice(0, 13));
+  t.equal(runtime.sandboxes.size, 0);
+});
+
+void t.test('the state file counts later log lines, so that a killed node does not repeat them', async (t) => {
+  const { clock, statePath } = await runScript(t, 'sleep 5; echo late; sleep 3600');
+  clock.advance(1000);
+  await eventually('the start is saved', () => existsSync(statePath));
+  clock.advance(5000);
+  await t.resolves(eventually('the line is saved', () => readFileSync(statePath, 'utf8').includes('"linesLogged":1')));
 });

@@ -125,14 +125,14 @@ export class EmbeddedRuntime {
   }
 
   sandbox(id: string): SandboxRecord {
-    const found = this.sandboxes.get(id) ?? foundByPrefix(this.sandboxes, id);
+    const found = foundByPrefix(this.sandboxes, id);
     if (found === undefined)
       throw new GrpcError(grpcCode.notFound, `an error occurred when try to find sandbox: not found`);
     return found;
   }
 
   container(id: string): ContainerRecord {
-    const found = this.containers.get(id) ?? foundByPrefix(this.containers, id);
+    const found = foundByPrefix(this.containers, id);
     if (found === undefined) {
       throw new GrpcError(grpcCode.notFound, `an error occurred when try to find container "${id}": not found`);
     }
@@ -177,9 +177,10 @@ export class EmbeddedRuntime {
     this.#file.changed();
   }
 
-  stopSandbox(id: string): void {
-    const sandbox = this.sandboxes.get(id);
+  stopSandbox(prefix: string): void {
+    const sandbox = foundByPrefix(this.sandboxes, prefix);
     if (sandbox === undefined) return;
+    const { id } = sandbox;
     for (const container of this.containersOf(id)) this.#exit(container, exitCodeSigkill);
     if (sandbox.state === sandboxState.notReady) return;
     sandbox.state = sandboxState.notReady;
@@ -187,8 +188,9 @@ export class EmbeddedRuntime {
     this.#emit(containerEventType.stopped, id, id);
   }
 
-  removeSandbox(id: string): void {
-    if (!this.sandboxes.has(id)) return;
+  removeSandbox(prefix: string): void {
+    const id = foundByPrefix(this.sandboxes, prefix)?.id;
+    if (id === undefined) return;
     this.stopSandbox(id);
     for (const container of this.containersOf(id)) this.removeContainer(container.id);
     this.#emit(containerEventType.deleted, id, id); // emit first: the event needs the sandbox's labels
@@ -245,7 +247,7 @@ export class EmbeddedRuntime {
 
   /** Resolves when the container has exited. */
   async stopContainer(id: string, timeoutMs: number): Promise<void> {
-    const container = this.containers.get(id);
+    const container = foundByPrefix(this.containers, id);
     if (container?.state !== containerState.running) return;
     const { termCode, termAfterMs } = this.#process(container);
     const obeys = termCode !== undefined && timeoutMs > 0 && termAfterMs <= timeoutMs;
@@ -256,7 +258,7 @@ export class EmbeddedRuntime {
     this.#schedule(container);
     if ((container.state as number) === containerState.exited) return;
     await new Promise<void>((resolve) => {
-      this.#exitWaiters.set(id, [...(this.#exitWaiters.get(id) ?? []), resolve]);
+      this.#exitWaiters.set(container.id, [...(this.#exitWaiters.get(container.id) ?? []), resolve]);
     });
   }
 
@@ -272,11 +274,11 @@ export class EmbeddedRuntime {
   }
 
   removeContainer(id: string): void {
-    const container = this.containers.get(id);
+    const container = foundByPrefix(this.containers, id);
     if (container === undefined) return;
     this.#exit(container, exitCodeSigkill);
-    this.containers.delete(id);
-    this.#emit(containerEventType.deleted, container.sandboxId, id);
+    this.containers.delete(container.id);
+    this.#emit(containerEventType.deleted, container.sandboxId, container.id);
   }
 
   pullImage(reference: string, annotations: Record<string, string>): string {
@@ -329,6 +331,7 @@ export class EmbeddedRuntime {
     const due = lines.slice(container.linesLogged).filter((line) => line.atMs <= untilMs);
     if (due.length > 0) {
       container.linesLogged += due.length;
+      this.#file.changed();
       this.#print(container, due);
     }
     if (container.ending && container.ending.atMs <= nowMs) {
