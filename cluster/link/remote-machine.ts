@@ -171,7 +171,7 @@ export class RemoteMachine {
 
   /**
    * Closes silent channels and the streams on their paths, while another channel answers. After a change of address,
-   * both sides may have a channel on the old path, and a new one replaces only that of the side that dialed it.
+   * each side may have dialed a channel on the old path. A new channel replaces only the one from the same side.
    */
   #dropDeadPaths(): void {
     const live = this.#live();
@@ -279,7 +279,7 @@ export class RemoteMachine {
       this.#options.onNews(hello);
       if (typeof hello['epoch'] !== 'string' || this.#isStopped) return;
       this.#add(channel, hello['epoch']);
-      this.#send(channel, this.#options.news()); // `tell` has not used this channel since our first message
+      this.#send(channel, this.#options.news()); // `tell` skipped this channel during the handshake
       while (this.#channels.has(channel)) {
         channel.missedTicks = 0;
         this.#updatePresence();

@@ -86,8 +86,8 @@ export class ChangeLease {
   }
 
   /**
-   * Takes the lease, or confirms that it is still held. A worker machine needs none, as it has no voting member. Nor
-   * does the removal that ends the alarm CORRUPT: until then, the store refuses the lease to every change.
+   * Takes the lease, or confirms that it is still held. A worker machine needs none, as it has no voting member. The
+   * removal of a corrupt member also runs without it, because the store grants no lease during the alarm CORRUPT.
    */
   async hold(): Promise<void> {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;

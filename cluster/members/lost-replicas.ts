@@ -16,7 +16,7 @@ import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
  */
 export const hasLog = ({ dir }: Pick<ReplicaPlace, 'dir'>): boolean => existsSync(join(dir, 'raft'));
 
-/** Neither this nor `hasLog` is true if the replica's folder is inaccessible. */
+/** True if the log is known to be missing. For an inaccessible folder, both this and `hasLog` are false. */
 export const hasNoLog = ({ dir }: ReplicaPlace): boolean => isMissing(join(dir, 'raft'));
 
 /** Returns the replicas that have or ever had a log. */
@@ -107,8 +107,8 @@ export function repairOf(layout: Layout, replica: string): string | undefined {
 }
 
 /**
- * Returns why a stopped replica cannot start with its data, and the command that repairs it. That is null if its next
- * start heals it. An old copy of a replica's folder may hold a removed member or another cluster, and does not heal.
+ * Returns why a stopped replica cannot start with its data, and the command that repairs it. `repair` is null if the
+ * next start heals the replica. A folder with the data of a removed member or of another cluster does not heal.
  */
 export function damageOf(layout: Layout, replica: string): { cause: string; repair: string | null } | null {
   const cause = damagesOf(layout)[replica];

@@ -183,7 +183,7 @@ export class StoreAdmin {
       const members = this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b));
       for (const member of members) {
         try {
-          // a member without a leader shall refuse at once if there is another one to ask
+          // `hasleader` makes a member without a leader refuse at once, so that we can ask the next member
           return await call<Res>(member, method, request, member === members.at(-1) ? {} : { hasleader: 'true' });
         } catch (error) {
           if (!(error instanceof GrpcError && isTransient(error))) throw error;

@@ -37,8 +37,8 @@ function ownCgroups(root: string): string[] {
 const isInit = (pid: string): boolean => /^\d+$/.test(pid) && textOrEmpty(`/proc/${pid}/cmdline`) === initCommand;
 
 /**
- * Returns the cgroups that the scripts of running init processes name. We cannot compute the names from the processes'
- * folders, because the kernel resolves symlinks in those paths. Throws if a script may not be read.
+ * Returns the cgroups named in the scripts of running init processes. We cannot compute the names from the processes'
+ * folders, because the kernel resolves symlinks in those paths. Throws if a script is unreadable.
  */
 function cgroupsInUse(): Set<string> {
   const scripts = readdirSync('/proc')

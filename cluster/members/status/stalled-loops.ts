@@ -17,7 +17,7 @@ const shortLeaseSeconds = 60;
 export const isReplica = (holder: string, replicas: readonly string[]): boolean =>
   replicas.some((name) => holder.startsWith(`${name}_`));
 
-/** Reports a long Lease whose holder is no replica and does not renew it. The replicas wait until it expires. */
+/** Reports a long Lease whose holder is not a replica and does not renew it. The replicas wait until it expires. */
 export function abandonedLease({ metadata, spec }: Lease, replicas: readonly string[], nowMs: number): StalledLoop[] {
   const { holderIdentity: holder = '', leaseDurationSeconds: seconds = 0, renewTime } = spec ?? {};
   if (holder === '' || isReplica(holder, replicas) || seconds <= shortLeaseSeconds) return [];
@@ -40,7 +40,7 @@ const vitalRequests = [
 
 type Loop = (typeof vitalRequests)[number];
 
-/** Reports a control loop that no role allows to work. */
+/** Reports a control loop that lacks the RBAC permission for its vital request. */
 async function denialOf(client: Requester, { name, text, ...resourceAttributes }: Loop): Promise<StalledLoop[]> {
   const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
   const spec = { user: `system:${name}`, groups: ['system:authenticated'], resourceAttributes };
@@ -91,7 +91,7 @@ export async function deniedLoops(
   return (await Promise.all(answers)).flat();
 }
 
-/** Adds the denied loops to those of a status. `status` itself omits them, because programs poll it. */
+/** Returns a status's stalled loops, plus `deniedLoops`. `kuorum status` skips that check, as programs poll it. */
 export async function stalledLoops(
   layout: Layout,
   { leaders, stalled = [] }: { readonly leaders: Leaders | null; readonly stalled?: readonly StalledLoop[] },
