@@ -11,7 +11,6 @@ import type { Target } from '../../base/net/connect-target.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
-import { isLoopback } from '../../node/ports/plan-host-ports.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
@@ -39,7 +38,8 @@ function listensAt(host: string, address: string): boolean {
   if (host === address) return true;
   if (host !== (isIP(address) === 6 ? '::' : '0.0.0.0')) return false;
   return (
-    isLoopback(address) || Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
+    /^(127\.|::1$)/.test(address) ||
+    Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
   );
 }
 

@@ -290,9 +290,8 @@ export class PodActions {
     const podIps = podIpsOf(pod, sandbox, hostIps);
     const event = this.#eventsOf(pod, container.name);
     const countRestart = (): void => {
-      const before = record.restarts.get(container.name);
-      if (exitedMs !== undefined)
-        record.restarts.set(container.name, nextBackoff(before, elapsedMs(clock), restartDelayMsMax, exitedMs));
+      const next = nextBackoff(record.restarts.get(container.name), elapsedMs(clock), restartDelayMsMax, exitedMs);
+      if (exitedMs !== undefined) record.restarts.set(container.name, next);
     };
     try {
       if (attempt > 0) await this.refreshVolumes(record, pod);
