@@ -71,7 +71,9 @@ export class HookRunner {
           );
           return;
         }
-        if (attempt % 10 === 1) this.#log.debug({ hook: hook.name, err: error }, 'start hook failed; trying again');
+        // the first failures are normal, because servers that start together conflict with each other
+        const level = attempt % 100 === 11 ? 'warn' : 'debug';
+        if (attempt % 10 === 1) this.#log[level]({ hook: hook.name, err: error }, 'start hook failed; trying again');
         await sleep(retryDelayMs, systemClock, signal).catch(() => {});
       }
     }
