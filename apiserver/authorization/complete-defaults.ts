@@ -6,7 +6,7 @@ import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { missingRights } from './rule-cover.ts';
 
-/** the server adds missing rules and subjects only to objects on which this annotation is `true` */
+/** the server adds missing rules and subjects to an object unless this annotation is `false` */
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 
 const subjectKey = ({ kind, namespace = '', name }: Subject): string => `${kind}/${namespace}/${name}`;
@@ -17,7 +17,7 @@ const subjectKey = ({ kind, namespace = '', name }: Subject): string => `${kind}
  * Aggregated roles are skipped, because they get their rules from other roles.
  */
 export function completedDefault(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
-  if (stored.metadata?.annotations?.[autoupdate] !== 'true' || stored['aggregationRule'] !== undefined)
+  if (stored.metadata?.annotations?.[autoupdate] === 'false' || stored['aggregationRule'] !== undefined)
     return undefined;
   const rules = (stored['rules'] ?? []) as PolicyRule[];
   const newRules = ((wanted['rules'] ?? []) as PolicyRule[]).filter((rule) => missingRights(rules, [rule]).length > 0);
