@@ -144,7 +144,7 @@ export function createAuth(options: AuthOptions): Auth {
     ],
     reviews: reviewEndpoints({ authorizer, rulesFor: (user, namespace) => rbac.rulesFor(user, namespace), tokens }),
     hooks: [
-      ...bootstrapHooks(options.serves, options.features),
+      ...bootstrapHooks(options.serves, options.features, () => policy.markWritten()),
       ...(serviceAccountTokens === undefined ? [] : [tokenTrackingHook(options.nowMs)]),
     ],
     serviceAccountTokens,

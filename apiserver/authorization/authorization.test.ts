@@ -119,6 +119,14 @@ void t.test('a server that cannot read the policy yet does not fall back to the 
   t.equal((await authorizer.authorize(user('x'), path('get', '/readyz'))).allowed, true);
 });
 
+void t.test('deleting the binding cluster-admin before the first request does not revive the defaults', async (t) => {
+  const store = new FakeStore();
+  const { authorizer, hooks } = authOf(store);
+  for (const hook of hooks) await hook.run(store, new AbortController().signal);
+  store.objects.delete(`${rbac}/clusterrolebindings`);
+  t.equal((await authorizer.authorize(manager, can('create', 'pods', inDefault))).allowed, false);
+});
+
 const binding = (
   kind: string,
   name: string,
@@ -268,7 +276,11 @@ void t.test('seeding adds missing rules to stored default roles, and keeps rules
   const optedOut = 'system:node-problem-detector';
   const before = (await store.get(rbac, 'clusterroles', '', reconciled))?.['rules'] as object[];
   await change('clusterroles', reconciled, (role) => ({ ...role, rules: [own, ...before.slice(2)] }));
-  await change('clusterrolebindings', reconciled, (binding) => ({ ...binding, subjects: [] }));
+  await change('clusterrolebindings', reconciled, (binding) => ({
+    ...binding,
+    metadata: { name: reconciled },
+    subjects: [],
+  }));
   const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' };
   await change('clusterroles', optedOut, (role) => ({
     ...role,

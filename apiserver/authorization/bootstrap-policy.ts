@@ -122,26 +122,26 @@ async function seed(
   for (const object of all.filter(isLast)) await write(object);
 }
 
-const seedingHook = (name: string, seeds: readonly Seed[], objects: readonly KubeObject[]): PostStartHook => ({
-  name,
-  async run(store, signal) {
-    for (const one of seeds) await seed(store, objects, one, signal);
-  },
-});
-
 /** Hooks that write missing default objects. `serves` reports whether the server serves a resource. */
 export function bootstrapHooks(
   serves: (group: string, resource: string) => boolean,
   features: Features = new Set(),
+  onPolicyWritten?: () => void,
 ): PostStartHook[] {
   const policy = withFeaturePolicy(defaults, features);
   const objects = policy === defaults ? bootstrapObjects : withOurs(policy);
   return [
-    { name: 'rbac/bootstrap-roles', seeds: rbacSeeds },
+    { name: 'rbac/bootstrap-roles', seeds: rbacSeeds, onDone: onPolicyWritten },
     { name: 'scheduling/bootstrap-system-priority-classes', seeds: prioritySeeds },
     { name: 'priority-and-fairness-config-producer', seeds: flowSeeds },
   ]
-    .map(({ name, seeds }) => ({ name, seeds: seeds.filter(({ group, resource }) => serves(group, resource)) }))
+    .map((hook) => ({ ...hook, seeds: hook.seeds.filter(({ group, resource }) => serves(group, resource)) }))
     .filter(({ seeds }) => seeds.length > 0)
-    .map(({ name, seeds }) => seedingHook(name, seeds, objects));
+    .map(({ name, seeds, onDone }): PostStartHook => ({
+      name,
+      async run(store, signal) {
+        for (const one of seeds) await seed(store, objects, one, signal);
+        onDone?.();
+      },
+    }));
 }

@@ -90,9 +90,15 @@ export class StoredPolicySource implements PolicySource {
   readonly #store: ObjectStore;
   /** true once the default policy is fully stored; never reset */
   #seeded = false;
+  #isWritten = false;
 
   constructor(store: ObjectStore) {
     this.#store = store;
+  }
+
+  /** Call this once the server has written the default policy. */
+  markWritten(): void {
+    this.#isWritten = true;
   }
 
   current(): PolicyReader {
@@ -100,12 +106,14 @@ export class StoredPolicySource implements PolicySource {
   }
 
   async #list(resource: string, kind: string, namespace?: string): Promise<readonly unknown[]> {
-    if (!this.#seeded && (await this.#hasLastBinding())) this.#seeded = true;
+    if (!this.#seeded && (await this.#isSeeded())) this.#seeded = true;
     return this.#seeded ? this.#store.list(rbacGroup, resource, namespace) : bootstrapOf(kind, namespace);
   }
 
-  async #hasLastBinding(): Promise<boolean> {
+  async #isSeeded(): Promise<boolean> {
     const bindings = await this.#store.list(rbacGroup, 'clusterrolebindings');
-    return bindings.some((binding) => binding.metadata?.name === lastBinding);
+    if (bindings.some((binding) => binding.metadata?.name === lastBinding)) return true;
+    // The cache may only lag behind our write. If the store lacks the binding too, a client has deleted it.
+    return this.#isWritten && (await this.#store.get(rbacGroup, 'clusterrolebindings', '', lastBinding)) === undefined;
   }
 }
