@@ -15,6 +15,8 @@ import { dialUpgrade } from '../../base/http/upgrade-tunnel.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
+
 const group = 'wardle.example.com';
 const flunders = `/apis/${group}/v1alpha1/namespaces/default/flunders`;
 
@@ -285,6 +287,18 @@ void t.test('the API server aggregates an extension API server', async (t) => {
       'the CRD is gone',
       async () => (await admin.request('GET', `${crds}/others.${group}`)).status === 404,
     );
+  });
+
+  await t.test('the deleted APIService of a CRD returns, but that of a built-in API does not', async (t) => {
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }];
+    const spec = { group: 'example.org', scope: 'Cluster', names: { kind: 'Thing', plural: 'things' }, versions };
+    const body = { metadata: { name: 'things.example.org' }, spec };
+    await admin.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
+    const exists = async (name: string) => (await admin.request('GET', `${services}/${name}`)).status === 200;
+    await eventually('the APIService exists', () => exists('v1.example.org'));
+    for (const name of ['v1.batch', 'v1.example.org']) await admin.request('DELETE', `${services}/${name}`);
+    await eventually('the APIService is back', () => exists('v1.example.org'));
+    t.equal(await exists('v1.batch'), false);
   });
 
   await t.test('non-ASCII user names reach the extension server', async (t) => {

@@ -73,6 +73,8 @@ export class Aggregator {
   #documents = new Map<string, string | undefined>();
   #discovered: { readonly inputs: readonly unknown[]; readonly resources: readonly ResourceInfo[] } | undefined;
   #localKnown: readonly ResourceInfo[] | undefined;
+  /** the change count of the APIServices at the last `keepLocal` */
+  #changesKnown = 0;
   #running: Promise<void> | undefined;
 
   constructor(options: AggregatorOptions) {
@@ -155,14 +157,18 @@ export class Aggregator {
 
   /** Creates the APIServices of this server's APIs, and deletes those of CRD versions that are no longer served. */
   async keepLocal(): Promise<void> {
-    const { local, isLocalKnown, store, remove } = this.#options;
+    const { local, isLocalKnown, services, store, remove } = this.#options;
     if (!(await isLocalKnown())) return;
     const served = local();
-    if (served === this.#localKnown) return;
+    const hasChanged = served !== this.#localKnown;
+    const { changes } = services;
+    if (!hasChanged && changes === this.#changesKnown) return;
     const wanted = new Map(localApiServices(served).map((object) => [object.metadata?.name ?? '', object]));
     const present = await store.list(group, resource);
     const names = new Set(present.map(({ metadata }) => metadata?.name));
-    const missing = [...wanted].filter(([name]) => !names.has(name));
+    const missing = [...wanted].filter(
+      ([name, { metadata }]) => !names.has(name) && (hasChanged || metadata?.labels?.[managedLabel] === 'true'),
+    );
     const turns = new SharedTurns();
     await Promise.all(
       missing.map(async ([, object]) => {
@@ -170,11 +176,13 @@ export class Aggregator {
         await store.ensure(group, resource, object as unknown as KubeObject);
       }),
     );
-    for (const { metadata } of present) {
+    // delete only after a change of our APIs, or two servers with different APIs would undo each other's work forever
+    for (const { metadata } of hasChanged ? present : []) {
       const name = metadata?.name ?? '';
       if (metadata?.labels?.[managedLabel] === 'true' && !wanted.has(name)) await remove(name);
     }
     this.#localKnown = served;
+    this.#changesKnown = changes;
   }
 
   async #checkAll(): Promise<void> {
