@@ -27,6 +27,7 @@ export class WatchStream {
   #initial: Iterator<() => Frame> | undefined;
   /** a frame that another thread is still encoding; it is sent next */
   #pendingFrame: Promise<Uint8Array> | undefined;
+  #hasWritten = false;
   #pumping = false;
   #ended = false;
   #endWhenSent = false;
@@ -85,8 +86,14 @@ export class WatchStream {
       const chunk = this.#wrap === undefined ? frames : await this.#wrap(frames);
       if (this.#ended) break;
       this.#stream.write(chunk);
+      this.#hasWritten = true;
       if (this.#stream.pendingBytes > pendingBytesMax) await this.#stream.drained();
       if (this.#stream.signal.aborted) this.abort();
+    }
+    // an empty body is not valid gzip
+    if (this.#endWhenSent && !this.#hasWritten && this.#wrap !== undefined) {
+      const empty = await this.#wrap(new Uint8Array());
+      if (!this.#ended) this.#stream.write(empty);
     }
     this.#pumping = false;
     if (this.#endWhenSent) this.abort();

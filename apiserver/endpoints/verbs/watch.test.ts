@@ -96,6 +96,11 @@ void t.test('watch', async (t) => {
     t.equal(headers.get('content-encoding'), 'gzip', 'the response is compressed');
   });
 
+  await t.test('a compressed watch without any event is valid gzip', async (t) => {
+    const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&labelSelector=none&timeoutSeconds=1';
+    t.strictSame(await frames(admin, query, 1), []);
+  });
+
   await t.test('a watch sends ADDED or DELETED when an object starts or stops matching its selector', async (t) => {
     const { json } = await admin.request('GET', path);
     const coming = frames(admin, `labelSelector=app%3Dy&resourceVersion=${json.metadata?.resourceVersion}`, 3);
