@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
 import { stringify } from 'yaml';
 import { readPolicyFile } from '../../apiserver/audit-files.ts';
+import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { TestCa } from '../../testing/certificates.ts';
@@ -251,6 +253,27 @@ void t.test('a file that lacks the expected certificate or key is refused with i
   const clusters = [{ name: 'c', cluster: { server: 'https://127.0.0.1:1', 'certificate-authority': key } }];
   const flag = 'authentication-token-webhook-config-file';
   t.throws(() => load(flag, { ...kubeconfig, clusters }), /certificate-authority: a certificate/);
+});
+
+void t.test('a renewed client certificate takes effect once its key matches', async (t) => {
+  const ca = await TestCa.make('CN=ca');
+  const old = await ca.issue('CN=old');
+  const renewed = await ca.issue('CN=renewed');
+  const cert = fileWith('client.crt', old.cert);
+  const key = fileWith('client.key', old.key);
+  const flags = [
+    `--etcd-cafile=${fileWith('ca.crt', ca.cert)}`,
+    ...['etcd-certfile', 'kubelet-client-certificate', 'proxy-client-cert-file'].map((flag) => `--${flag}=${cert}`),
+    ...['etcd-keyfile', 'kubelet-client-key', 'proxy-client-key-file'].map((flag) => `--${flag}=${key}`),
+  ];
+  const { etcdTls, kubeletClient, proxyClient } = settingsOf(flags);
+  t.ok(isDeepStrictEqual(kubeletClient, settingsOf(flags).kubeletClient), '`kuorum up` can compare the settings');
+  const inUse = () => [etcdTls, kubeletClient, proxyClient].map((pem) => clientPemNow(pem!).cert);
+  writeFileSync(cert, renewed.cert);
+  t.strictSame(inUse(), [old.cert, old.cert, old.cert]);
+  writeFileSync(key, renewed.key);
+  t.strictSame(inUse(), [renewed.cert, renewed.cert, renewed.cert]);
+  t.equal(clientPemNow(etcdTls!).ca, ca.cert);
 });
 
 void t.test('a reload of a file that is cut off or misspelled changes nothing, and the log says why', async (t) => {

@@ -2,16 +2,15 @@ import { servedMinors, type ServedMinor } from '../../api/schema/features.ts';
 import { isIP } from 'node:net';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
-import { checkPair } from '../../base/crypto/key-pair.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
-import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { readPem, readPemOf, type PemContent } from '../flags/read-pem.ts';
 import { authenticationFrom } from './authentication-settings.ts';
 import { authorizationFrom } from './authorization-settings.ts';
 import { admissionFrom } from './admission-settings.ts';
 import { auditFrom } from './audit-settings.ts';
+import { clientCertificate } from './client-certificate.ts';
 import { egressFrom } from './egress-settings.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import type { AdmitKeys } from '../../cluster/process.ts';
@@ -25,24 +24,13 @@ const optionalPem = (values: FlagValues, flag: string, content: PemContent = 'ce
   return path === undefined ? undefined : readPemOf(content, flag, path);
 };
 
-function optionalPair(values: FlagValues, certFlag: string, keyFlag: string): ApiServerOptions['proxyClient'] {
-  const cert = optionalPem(values, certFlag);
-  const key = optionalPem(values, keyFlag, 'private key');
-  if (cert === undefined && key === undefined) return undefined;
-  const flags = `--${certFlag} and --${keyFlag}`;
-  if (cert === undefined || key === undefined) throw new UserError(`${flags} must be set together`);
-  withErrorPrefix(flags, () => checkPair(cert, key));
-  return { cert, key };
-}
-
-function etcdTlsFrom(values: FlagValues): ApiServerOptions['etcdTls'] {
+function etcdTlsFrom(values: FlagValues, log: Log): ApiServerOptions['etcdTls'] {
   const ca = optionalPem(values, 'etcd-cafile');
-  const cert = optionalPem(values, 'etcd-certfile');
-  const key = optionalPem(values, 'etcd-keyfile', 'private key');
   if (ca === undefined && values.list('etcd-servers').some((url) => url.startsWith('https:'))) {
     throw new UserError('https:// in --etcd-servers needs --etcd-cafile');
   }
-  return ca === undefined ? undefined : { ca, cert, key };
+  const client = clientCertificate(values, { cert: 'etcd-certfile', key: 'etcd-keyfile' }, log, ca);
+  return ca === undefined ? undefined : (client ?? { ca });
 }
 
 function checkIssuers(issuers: readonly string[]): void {
@@ -114,14 +102,15 @@ function directivesFrom(directives: readonly string[]): string | undefined {
   return directives.length === 0 ? undefined : directives.join('; ');
 }
 
-function kubeletClientFrom(values: FlagValues): ApiServerOptions['kubeletClient'] {
-  return {
-    ...optionalPair(values, 'kubelet-client-certificate', 'kubelet-client-key'),
-    ca: optionalPem(values, 'kubelet-certificate-authority'),
+function kubeletClientFrom(values: FlagValues, log: Log): ApiServerOptions['kubeletClient'] {
+  const ca = optionalPem(values, 'kubelet-certificate-authority');
+  const client = clientCertificate(values, { cert: 'kubelet-client-certificate', key: 'kubelet-client-key' }, log, ca);
+  // a spread would drop `client.current`
+  return Object.assign(client ?? { ca }, {
     preferredAddressTypes: values.list('kubelet-preferred-address-types'),
     port: values.number('kubelet-port'),
     timeoutMs: values.number('kubelet-timeout'),
-  };
+  });
 }
 
 const goawayChanceMax = 0.02;
@@ -163,7 +152,7 @@ export function serverSettings(
   const egress = egressFrom(values);
   const settings: Mutable<Omit<ApiServerOptions, 'tls' | 'log'>> = {
     etcdServers: values.list('etcd-servers'),
-    etcdTls: etcdTlsFrom(values),
+    etcdTls: etcdTlsFrom(values, log),
     etcdPrefix: values.text('etcd-prefix'),
     encryption: encryptionFrom(values, log, admitKeys),
     bindAddress: checkAddress(values, 'bind-address'),
@@ -180,11 +169,11 @@ export function serverSettings(
     admission: admissionFrom(values, log),
     audit: auditFrom(values, egress, log),
     egress,
-    proxyClient: optionalPair(values, 'proxy-client-cert-file', 'proxy-client-key-file'),
+    proxyClient: clientCertificate(values, { cert: 'proxy-client-cert-file', key: 'proxy-client-key-file' }, log),
     forwardsAggregatedRedirects: !values.boolean('aggregator-reject-forwarding-redirect'),
     externalHostname: values.optional('external-hostname'),
     strictTransportSecurity: directivesFrom(values.list('strict-transport-security-directives')),
-    kubeletClient: kubeletClientFrom(values),
+    kubeletClient: kubeletClientFrom(values, log),
     limits: {
       readsMax: values.number('max-requests-inflight'),
       changesMax: values.number('max-mutating-requests-inflight'),

@@ -1,0 +1,52 @@
+import { createSecureContext } from 'node:tls';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { checkPair, type KeyPair } from '../../base/crypto/key-pair.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
+import type { Log } from '../../base/log.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
+import type { FlagValues } from '../flags/flags.ts';
+import { readPemOf } from '../flags/read-pem.ts';
+
+/**
+ * Reads the client certificate and key that two flags name. New connections use the files' latest valid content.
+ * Returns undefined if neither flag is set.
+ */
+export function clientCertificate(
+  values: FlagValues,
+  flags: Record<keyof KeyPair, string>,
+  log: Log,
+  ca?: string,
+): ClientPem | undefined {
+  const certPath = values.optional(flags.cert);
+  const keyPath = values.optional(flags.key);
+  if (certPath === undefined && keyPath === undefined) return undefined;
+  const both = `--${flags.cert} and --${flags.key}`;
+  if (certPath === undefined || keyPath === undefined) throw new UserError(`${both} must be set together`);
+  const read = (): ClientPem => {
+    const cert = readPemOf('certificate', flags.cert, certPath);
+    const key = readPemOf('private key', flags.key, keyPath);
+    withErrorPrefix(both, () => checkPair(cert, key));
+    return { ca, cert, key };
+  };
+  let stamp = stampOf([certPath, keyPath]);
+  let refusedStamp: string | undefined;
+  let known = read();
+  const current = (): ClientPem => {
+    const now = stampOf([certPath, keyPath]);
+    if (now === stamp) return known;
+    try {
+      const renewed = read();
+      createSecureContext(renewed); // only TLS checks the whole chain
+      known = renewed;
+      stamp = now;
+    } catch (error) {
+      if (now !== refusedStamp)
+        log.error({ error: messageOf(error) }, 'the changed client certificate is invalid; keeping the previous one');
+      refusedStamp = now;
+    }
+    return known;
+  };
+  // `current` is not enumerable, because `kuorum up` compares settings to find those that the user's flags change
+  return Object.defineProperty({ ...known }, 'current', { value: current });
+}
