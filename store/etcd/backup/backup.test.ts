@@ -9,6 +9,7 @@ import { startEtcdMember } from '../member/member.ts';
 import { etcdLog, frameHeadBytes, recordType } from './real-etcd-log.ts';
 import { restoreBackup } from './restore.ts';
 import type { Restored } from './restore.ts';
+import { writeBackup } from './write-backup.ts';
 import { enableAuth } from '../testing/test-auth.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
@@ -271,6 +272,19 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   t.strictSame(await contentOf(other), before);
 });
 
+function writeEtcdLog(folder: string, requests: readonly Uint8Array[]): void {
+  let crc = 0;
+  const frames = requests.flatMap((Data, i) => {
+    const data = etcdLog.entry.encode({ Index: 1000 + i, Data });
+    crc = crc32c(data, crc);
+    const record = etcdLog.record.encode({ type: recordType.entry, crc, data });
+    const head = Buffer.alloc(frameHeadBytes);
+    head.writeUInt32LE(record.length);
+    return [head, record];
+  });
+  writeFileSync(join(folder, 'wal', '0000000000000000-0000000000000000.wal'), Buffer.concat(frames));
+}
+
 void t.test('a restore replays the WAL of a killed etcd, and checks the permissions of each write', async (t) => {
   const cluster = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
   const client = new TestClient(cluster.clientUrl(0));
@@ -288,12 +302,30 @@ void t.test('a restore replays the WAL of a killed etcd, and checks the permissi
     ['stranger', 0],
   ] as const) {
     const Data = etcdLog.request.encode({ header: { username, authRevision }, put: { key: bytes('k') } });
-    const data = etcdLog.entry.encode({ Index: 1000, Data });
-    const record = etcdLog.record.encode({ type: recordType.entry, crc: crc32c(data), data });
-    const head = Buffer.alloc(frameHeadBytes);
-    head.writeUInt32LE(record.length);
-    writeFileSync(join(folder, 'wal', '0000000000000000-0000000000000000.wal'), Buffer.concat([head, record]));
+    writeEtcdLog(folder, [Data]);
     const bootstrap = bootstrapOf(cluster.optionsOf(0));
     t.hasStrict(await restoreBackup({ file, dataDir: join(folder, username), bootstrap }), { fromLog }, username);
+  }
+});
+
+void t.test('a restore loses no change in the WAL of a killed etcd', async (t) => {
+  const folder = t.testdir({ snap: {}, wal: {} });
+  const file = join(folder, 'snap', 'db');
+  const key = bytes('k');
+  await writeBackup(file, [{ put: { key } }]);
+  const urls = ['http://127.0.0.1:1'];
+  const bootstrap = bootstrapOf({ name: 'a', initialCluster: { a: urls }, initialAdvertisePeerUrls: urls });
+  const restore = (name: string) => restoreBackup({ file, dataDir: join(folder, name), bootstrap, bumpRevision: 100 });
+
+  const update = (modRevision: number): Uint8Array =>
+    etcdLog.request.encode({ txn: { compare: [{ key, target: 2, modRevision }], success: [{ requestPut: { key } }] } });
+  writeEtcdLog(folder, [2, 3, 4].map(update));
+  const expected = { fromLog: 3, revision: 105, compactRevision: 105 };
+  t.hasStrict(await restore('updates'), expected, 'transactions compare revisions from before the bump');
+
+  // the fields 1000 and 1011, each with an empty message
+  for (const [name, hex] of Object.entries({ 'auth enable': 'c23e00', 'auth disable': '9a3f00' })) {
+    writeEtcdLog(folder, [Buffer.from(hex, 'hex')]);
+    await t.rejects(restore(name), /start etcd once/, name);
   }
 });

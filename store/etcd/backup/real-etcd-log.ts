@@ -42,17 +42,17 @@ message Request {
   etcdserverpb.LeaseGrantRequest lease_grant = 8;
   etcdserverpb.LeaseRevokeRequest lease_revoke = 9;
   Header header = 100;
-  bytes auth_enable = 1000;
-  bytes auth_disable = 1011;
-  bytes auth_user_add = 1100;
-  bytes auth_user_delete = 1101;
-  bytes auth_user_change_password = 1103;
-  bytes auth_user_grant_role = 1104;
-  bytes auth_user_revoke_role = 1105;
-  bytes auth_role_add = 1200;
-  bytes auth_role_delete = 1201;
-  bytes auth_role_grant_permission = 1203;
-  bytes auth_role_revoke_permission = 1204;
+  optional bytes auth_enable = 1000;
+  optional bytes auth_disable = 1011;
+  optional bytes auth_user_add = 1100;
+  optional bytes auth_user_delete = 1101;
+  optional bytes auth_user_change_password = 1103;
+  optional bytes auth_user_grant_role = 1104;
+  optional bytes auth_user_revoke_role = 1105;
+  optional bytes auth_role_add = 1200;
+  optional bytes auth_role_delete = 1201;
+  optional bytes auth_role_grant_permission = 1203;
+  optional bytes auth_role_revoke_permission = 1204;
 }
 `;
 
@@ -133,7 +133,7 @@ function entriesAfter(folder: string, applied: number): readonly WalEntry[] {
 }
 
 const isAuth = (request: Record<string, unknown>): boolean =>
-  Object.entries(request).some(([name, value]) => name.startsWith('auth') && (value as Uint8Array).length > 0);
+  Object.entries(request).some(([name, value]) => name.startsWith('auth') && value !== undefined);
 
 function commandOf(request: Request): LooseCommand | undefined {
   const { header, put, deleteRange, txn, leaseGrant, leaseRevoke } = request;

@@ -117,9 +117,9 @@ export const restoredIdentity = (
   salt = '',
 ): Identity => ({ memberId, clusterId: idOfRestored(clusterId, sha256, salt), restoredFor: clusterId });
 
-function metaOf(backup: BackupFile, { bumpRevision = 0, bumpFrom = 0 }: RestoreOptions): MetaRecord {
-  if (bumpRevision === 0) return { revision: backup.revision(), compactRevision: backup.compactRevision() };
-  const revision = Math.max(backup.revision(), bumpFrom) + bumpRevision;
+function bumped(meta: MetaRecord, { bumpRevision = 0, bumpFrom = 0 }: RestoreOptions): MetaRecord {
+  if (bumpRevision === 0) return meta;
+  const revision = Math.max(meta.revision, bumpFrom) + bumpRevision;
   if (revision > bumpedRevisionMax) {
     throw new Error(`the revision would exceed ${bumpedRevisionMax}. Choose a smaller --bump-revision`);
   }
@@ -136,7 +136,7 @@ function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
 async function fill(directory: string, options: RestoreOptions, backup: BackupFile): Promise<Restored> {
   const { bootstrap } = options;
   const logChanges = unappliedChanges(resolve(options.file), backup.consistentIndex());
-  let meta = metaOf(backup, options);
+  let meta: MetaRecord = { revision: backup.revision(), compactRevision: backup.compactRevision() };
   let { sha256 } = backup;
   let fromLog = 0;
   const counts = new Counts();
@@ -154,7 +154,12 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
     if (logChanges.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, logChanges));
     if (fromLog > 0) sha256 = hashWith(sha256, logChanges);
     const identity = restoredIdentity(bootstrap, sha256, options.salt);
-    await backend.write([{ key: identityKey, value: jsonValue(identity) }]);
+    // bump last, because transactions in etcd's log compare the revisions of the writes before them
+    meta = bumped(meta, options);
+    await backend.write([
+      { key: metaKey, value: jsonValue(meta) },
+      { key: identityKey, value: jsonValue(identity) },
+    ]);
     await backend.sync();
     await stampDataVersion(directory);
     const { memberId, clusterId } = identity;
