@@ -51,6 +51,23 @@ void t.test('level: refuses databases that it cannot use, and recovers from a cr
   await t.rejects(LevelBackend.open(damaged), { kind: 'corrupt', message: /damaged/ });
 });
 
+void t.test('level: keeps its tables if a file that points to them is lost', async (t) => {
+  const store = t.testdir();
+  const backend = await LevelBackend.open(store);
+  await backend.replace(from([put('a', '1')]));
+  await backend.close();
+  for (const name of ['db-2/CURRENT', 'current']) {
+    const content = await readFile(join(store, name));
+    await rm(join(store, name));
+    const opening = LevelBackend.open(store).then((opened) => opened.close());
+    await t.rejects(opening, { kind: 'corrupt' }, name);
+    await writeFile(join(store, name), content);
+  }
+  const repaired = await LevelBackend.open(store);
+  t.equal(await dump(repaired), 'a=1');
+  await repaired.close();
+});
+
 void t.test('level: only the owner can read new folders', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
   t.teardown(() => rm(directory, { recursive: true, force: true }));

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
+import { isMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { BackendError, visitEntries } from './backend.ts';
@@ -86,6 +87,16 @@ async function refuseDamagedTables(location: string): Promise<void> {
     const content = await readFile(file).catch(undefinedIfMissing);
     const fault = content && tableFault(content);
     if (fault !== undefined) throw damagedStore(location, `${file}, byte ${fault.offset}: ${fault.what}`);
+  }
+}
+
+/** Throws if `name` is no database although tables exist. Opening it would create an empty one, and delete them. */
+async function refuseOrphanedTables(directory: string, name: string): Promise<void> {
+  if (!isMissing(join(directory, name, 'CURRENT'))) return;
+  for (const database of (await readdir(directory)).filter((file) => /^db-\d+$/.test(file))) {
+    if (!(await readdir(join(directory, database))).some((file) => file.endsWith('.ldb'))) continue;
+    const lost = database === name ? 'its file CURRENT is missing' : 'the file "current" does not name it';
+    throw damagedStore(directory, `${database} has data, but ${lost}`);
   }
 }
 
@@ -211,6 +222,7 @@ export class LevelBackend implements Backend {
     if (!/^db-\d+$/.test(name)) {
       throw new BackendError('corrupt', `${join(directory, 'current')} names no database: ${JSON.stringify(name)}`);
     }
+    await refuseOrphanedTables(directory, name);
     await refuseDamagedTables(join(directory, name));
     const gap = await cutAtGap(join(directory, name));
     if (gap !== undefined)
