@@ -23,11 +23,11 @@ async function get(url: string, method = 'GET'): Promise<Answer> {
 /** whether the client port answers plain HTTP requests over HTTP/2. With grpc-js, HTTP/2 is used only for gRPC */
 const plainHttp2 = grpcServerFrom(process.env) === 'lean';
 
-/** Sends a GET over HTTP/2 without an upgrade, like `curl --http2-prior-knowledge`. */
-function getHttp2(url: string, path: string): Promise<Answer> {
+/** Sends a request over HTTP/2 without an upgrade, like `curl --http2-prior-knowledge`. */
+function getHttp2(url: string, path: string, method = 'GET'): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const client = http2.connect(url);
-    const stream = client.request({ ':path': path });
+    const stream = client.request({ ':path': path, ':method': method });
     const answer: Answer = { status: 0, text: '' };
     stream.on('response', (headers) => (answer.status = Number(headers[':status'])));
     stream.on('data', (chunk: Buffer) => (answer.text += chunk.toString()));
@@ -68,6 +68,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
     if (plainHttp2) t.match(await getHttp2(url, path), expected, `${path} over HTTP/2`);
   }
   t.match(await get(`${url}/health`, 'POST'), { status: 405 });
+  if (plainHttp2) t.strictSame(await getHttp2(url, '/metrics', 'HEAD'), { status: 200, text: '' });
 
   for (const other of [0, 1, 2].filter((place) => place !== leader)) await cluster.stopMember(other);
   t.match(

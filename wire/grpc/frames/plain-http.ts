@@ -28,7 +28,7 @@ export const plainMethod = (
     const { status, headers: fields, body } = await answerOf(http, request);
     if (body instanceof Uint8Array) {
       stream.send({ status, headers: { ...fields, 'content-length': String(body.length) } });
-      stream.send(body);
+      if (method !== 'HEAD') stream.send(body);
       return;
     }
     stream.send({ status, headers: fields });
