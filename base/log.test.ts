@@ -14,7 +14,7 @@ async function written(format?: LogFormat): Promise<string[]> {
   const raft = store.child({ part: 'raft' });
   store.info({}, 'one');
   raft.info({ term: 2 }, 'two');
-  raft.warn({ part: 'disk' }, 'three');
+  raft.warn({ part: 'disk', error: new Error('full'), err: new Error('broken') }, 'three');
   raft.debug({}, 'never');
   const lines = (): string[] => readFileSync(file, 'utf8').trimEnd().split('\n');
   await eventually('all is written', () => lines().length === 3);
@@ -33,4 +33,8 @@ void t.test('a log line has each field once, with the value of the innermost log
 
 void t.test('a log file has readable lines if the format is text', async (t) => {
   t.match((await written('text'))[1], /^[\d:.]+ INFO {2}raft: two member=a term=2$/);
+});
+
+void t.test('a log line has the message of an Error in the field `error` or `err`', async (t) => {
+  t.hasStrict(JSON.parse((await written())[2]!), { error: 'full', err: { message: 'broken' } });
 });

@@ -3,6 +3,7 @@ import { isatty } from 'node:tty';
 import { pino } from 'pino';
 import type { Level, Logger } from 'pino';
 import { LineWriter } from './line-writer.ts';
+import { messageOf } from './message-of.ts';
 import { readableLine } from './readable-log.ts';
 
 /** A logger. Structured fields come first, then the message, as in pino. */
@@ -52,6 +53,9 @@ function targetTo(name: string, format: LogFormat | undefined): Target {
   const isColored = isTerminal && process.env['NO_COLOR'] === undefined;
   return { write: (line) => writer.write(readableLine(line, isColored)) };
 }
+
+/** pino writes an Error's message only if the field is named `err`. */
+const serializers = { error: (value: unknown) => (value instanceof Error ? messageOf(value) : value) };
 
 type Bindings = Readonly<Record<string, unknown>>;
 
@@ -105,7 +109,7 @@ export function createLog(
 ): Log {
   const targets = outputs.map((name) => targetTo(name, format));
   const root = pino(
-    { level, base: null, timestamp: pino.stdTimeFunctions.isoTime, messageKey: 'msg' },
+    { level, base: null, timestamp: pino.stdTimeFunctions.isoTime, messageKey: 'msg', serializers },
     targets.length === 1 ? targets[0]! : pino.multistream(targets.map((stream) => ({ stream, level: level as Level }))),
   );
   return new BoundLog(root, { component });
