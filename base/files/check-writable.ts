@@ -15,7 +15,7 @@ export function checkWritableFolder(folder: string): void {
   }
 }
 
-/** Throws unless the file can be overwritten or created, and is none of `inputs`. An input may be any word. */
+/** Throws unless the file can be overwritten or created, and is none of `inputs`. Inputs need not exist. */
 export function checkWritableFile(file: string, inputs: readonly string[] = []): void {
   const path = resolve(file);
   const stats = statSync(path, { throwIfNoEntry: false });

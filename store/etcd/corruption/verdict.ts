@@ -32,7 +32,7 @@ export function judge(own: MemberHash, answers: readonly MemberHash[], memberCou
 }
 
 /**
- * Compares a member's data with that of its peers, and returns the verdict and the hash that it rests on.
+ * Compares a member's data with that of its peers. Returns the verdict, and the member's hash that was compared.
  * A peer that is behind answers at its own revision. If the data differs there, all members are compared at that
  * revision: a peer with another history may never catch up.
  */

@@ -204,7 +204,7 @@ export class WatchHub {
   #deliverNew(watcher: Watcher, events: readonly StoreEvent[], first: number): void {
     if (watcher.closed) return;
     const { outlet } = watcher;
-    // Large commits go the way of missed ones, in slices. Together they could exceed a client's message size limit.
+    // Send a large batch of commits in slices, as to a lagging watcher: one message could exceed the client's limit.
     const isLong = first < this.#seen && events.reduce((sum, event) => sum + eventBytes(event), 0) > feedBytesMax;
     if (outlet.blocked || isLong) {
       this.#unsync(watcher);

@@ -9,8 +9,8 @@ const entryAt = (batch: readonly BackendEntry[], wanted: Uint8Array): BackendEnt
   batch.find(({ key }) => key.length === wanted.length && Buffer.compare(key, wanted) === 0);
 
 /**
- * Passes an image on, and throws at its end if it lacks the newest write in `backend`. That happens if other members
- * were put back from older copies. The restore then fails, which keeps the only copy of such writes.
+ * Yields an image, and throws at its end if it lacks the newest write in `backend`. That happens if other members
+ * were started from older copies of their data. The failure protects the only copy of such writes.
  */
 export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): Image {
   const ownMeta = await backend.get(metaKey);
