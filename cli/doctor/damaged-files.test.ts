@@ -24,7 +24,7 @@ import type { Layout } from '../../cluster/files.ts';
 import { noteStart, hasCrashed, noteAborted } from '../../cluster/processes/processes.ts';
 import { checkAuthorities } from '../../cluster/state/pki/authorities.ts';
 import { dueCertificates, ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
-import { hasWholeKubeconfig, writeKubeconfig } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { hasWholeKubeconfig, writeKubeconfig } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import { readPkiFile } from '../../cluster/state/pki/pem-files.ts';
 import { linkTo } from '../../cluster/state/project/links.ts';
 import { down } from '../commands/cluster-actions.ts';

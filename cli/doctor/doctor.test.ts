@@ -10,7 +10,7 @@ import { seededRandom } from '../../base/random.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
-import { writeKubeconfig } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { writeKubeconfig } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { examine, subjectOf } from './doctor.ts';

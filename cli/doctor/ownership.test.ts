@@ -9,7 +9,7 @@ import { Cluster, changeCluster, withClusterFolder, withRun } from '../../cluste
 import { dataDirOf, loadState, originOf, parseClusterConfig, refuseRoot, saveState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
-import { writeKubeconfig } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { writeKubeconfig } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import { readPkiFile } from '../../cluster/state/pki/pem-files.ts';
 import { linkTo } from '../../cluster/state/project/links.ts';
 import { down, kubeconfig } from '../commands/cluster-actions.ts';

@@ -1,6 +1,6 @@
 import { createLog, type Log } from '../../base/log.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { writeKubeconfig } from '../state/pki/kubeconfig-file.ts';
+import { writeKubeconfig } from '../state/kubeconfig/kubeconfig-file.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { ensureFirstObjects } from '../plan/objects/first-objects.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { loadState } from '../../cluster/state/layout/state.ts';
 import { issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { readPair } from '../../cluster/state/pki/pem-files.ts';
-import { kubeconfigFor } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { kubeconfigFor } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import { kuorumProgram } from '../../testing/local-cluster.ts';
 import type { Maker } from '../testing/maker.ts';
 import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';

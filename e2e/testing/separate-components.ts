@@ -8,7 +8,7 @@ import { layoutOf } from '../../cluster/state/layout/layout.ts';
 import type { Layout } from '../../cluster/state/layout/layout.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
-import { kubeconfigFor } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { kubeconfigFor } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { TestClient } from '../../store/etcd/testing/test-client.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -9,7 +9,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { loadUsersCluster } from '../../../client/users-kubeconfig.ts';
 import type { Layout } from '../layout/layout.ts';
 import { homePath } from '../config/home-path.ts';
-import { adminEntry, writeKubeconfig } from '../pki/kubeconfig-file.ts';
+import { adminEntry, writeKubeconfig } from './kubeconfig-file.ts';
 import {
   KubeconfigLockedError,
   changeKubeconfig,

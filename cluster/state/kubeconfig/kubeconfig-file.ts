@@ -2,10 +2,10 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import { KubeconfigMergeError, renewEntry } from '../kubeconfig/merge-entries.ts';
-import type { KubeconfigEntry } from '../kubeconfig/merge-entries.ts';
+import { KubeconfigMergeError, renewEntry } from './merge-entries.ts';
+import type { KubeconfigEntry } from './merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
-import { readPair, readPkiFile } from './pem-files.ts';
+import { readPair, readPkiFile } from '../pki/pem-files.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

@@ -7,8 +7,8 @@ import { parse, stringify } from 'yaml';
 import { systemClock } from '../../../base/clock.ts';
 import { layoutOf } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
-import { ensurePki } from './cluster-pki.ts';
-import { readPair } from './pem-files.ts';
+import { ensurePki } from '../pki/cluster-pki.ts';
+import { readPair } from '../pki/pem-files.ts';
 import { kubeconfigFor, writeKubeconfig } from './kubeconfig-file.ts';
 
 void t.test('certificates that are not yet valid are replaced, and the kubeconfig is updated', async (t) => {
