@@ -5,7 +5,7 @@ import type { KubeClient } from './types.ts';
  * remaining writes with 409. A uid precondition cannot do that, because a restored object has its old uid.
  */
 export async function asOneDecision<T>(client: KubeClient, work: () => Promise<T>): Promise<T> {
-  const release = client.holdSeen?.();
+  const release = client.pinSeenVersion?.();
   try {
     return await work();
   } finally {

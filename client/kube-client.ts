@@ -69,7 +69,7 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
       setMaxListeners(0, signal);
       return clientOf(transport, signal, async () => {});
     },
-    holdSeen() {
+    pinSeenVersion() {
       const pin = { seen: transport.seen };
       pins.add(pin);
       return () => void pins.delete(pin);

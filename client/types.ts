@@ -132,7 +132,7 @@ export interface KubeClient {
    * (see `trackSeenVersion`). So the server refuses them after a restore, even once the informers have caught up.
    * Clients from `scoped` do not share this limit.
    */
-  holdSeen?(): () => void;
+  pinSeenVersion?(): () => void;
   close(): Promise<void>;
 }
 

@@ -7,7 +7,7 @@ import type { PreemptorOptions } from './preemptor.ts';
 void t.test('Preemptor deletes victims under a hold, so that a restore ends the preemption', async (t) => {
   const calls: string[] = [];
   const client = {
-    holdSeen: () => (calls.push('hold'), () => calls.push('release')),
+    pinSeenVersion: () => (calls.push('hold'), () => calls.push('release')),
     resource: () => ({ patch: async () => calls.push('patch'), delete: async () => calls.push('delete') }),
   };
   const preemptor = new Preemptor({

@@ -157,7 +157,7 @@ void t.test('a fleet deletes a pod under a hold, so that the API refuses the del
   create('a', 'node-0');
   await eventually('the pod runs', () => get('a')?.status?.phase === 'Running');
   let holds = 0;
-  client.holdSeen = () => {
+  client.pinSeenVersion = () => {
     holds++;
     return () => holds--;
   };

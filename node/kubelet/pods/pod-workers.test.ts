@@ -14,7 +14,7 @@ const podWith = (image: string): Pod => ({ metadata: { uid: 'u' }, spec: { conta
 function runPod(t: Test, image: string, pull: () => Promise<never>) {
   const stored = { pod: podWith(image) };
   const pulled: string[] = [];
-  const sandbox = { id: 's', state: Number(sandboxState.ready), metadata: { attempt: 0 }, annotations: {} };
+  const sandbox = { id: 's', state: sandboxState.ready as number, metadata: { attempt: 0 }, annotations: {} };
   const call = async (method: string, request: { image: { image: string } }) => {
     if (method === 'StopPodSandbox') sandbox.state = sandboxState.notReady;
     if (method !== 'PullImage') return { items: [sandbox], status: sandbox, timestamp: 1 };
