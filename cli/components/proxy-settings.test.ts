@@ -55,8 +55,6 @@ nodePortAddresses: null
   });
   write('clientConnection: {kubeconfig: k}\nhostnameOverride: Rack-1\niptables: {masqueradeAll: true}');
   t.hasStrict(settings({ config }), { nodeName: 'rack-1', masqueradesAll: true });
-  write('clientConnection: {kubeconfig: k}\nnodePortAddresses: [primary]');
-  t.strictSame(settings({ config }).nodePortAddresses, ['primary']);
   write('mode: ipvs\nclientConnection: {kubeconfig: k}');
   t.throws(() => settings({ config }), /mode must be nftables or iptables, not "ipvs"/);
   write('');

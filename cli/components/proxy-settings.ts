@@ -65,9 +65,6 @@ function checkRanges(name: string, ranges: readonly string[]): readonly string[]
   return ranges;
 }
 
-const checkNodePortAddresses: typeof checkRanges = (name, ranges) =>
-  ranges.join() === 'primary' ? ranges : checkRanges(name, ranges);
-
 function modeOf(name: string, mode: string): ProxyMode | undefined {
   if (mode === '') return undefined;
   if (mode === 'nftables' || mode === 'iptables') return mode;
@@ -91,7 +88,7 @@ function fromFile(path: string, nodeName: string): ProxySettings {
     kubeconfig,
     nodeName: textOf(hostnameOverride).toLowerCase() || nodeName,
     podCidrs: checkRanges(`${path}: clusterCIDR`, podCidrs),
-    nodePortAddresses: checkNodePortAddresses(`${path}: nodePortAddresses`, addresses),
+    nodePortAddresses: checkRanges(`${path}: nodePortAddresses`, addresses),
     mode,
     masqueradesAll: sections.some((section) => isObject(section) && section['masqueradeAll'] === true),
     healthAddress: withPort(textOf(config['healthzBindAddress']) || '0.0.0.0', healthPort),
@@ -115,7 +112,7 @@ export function proxySettings(values: FlagValues): ProxySettings {
     kubeconfig,
     nodeName,
     podCidrs: checkRanges('--cluster-cidr', values.list('cluster-cidr')),
-    nodePortAddresses: checkNodePortAddresses('--nodeport-addresses', values.list('nodeport-addresses')),
+    nodePortAddresses: checkRanges('--nodeport-addresses', values.list('nodeport-addresses')),
     mode: modeOf('--proxy-mode', values.text('proxy-mode')),
     masqueradesAll: values.boolean('masquerade-all'),
     healthAddress: withPort(values.text('healthz-bind-address'), healthPort),

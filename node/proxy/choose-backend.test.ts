@@ -22,15 +22,3 @@ void t.test('the userspace proxy warns once about each restriction that it ignor
     'loadBalancerSourceRanges needs nftables or iptables; all clients can connect',
   ]);
 });
-
-void t.test('nodePortAddresses [primary] causes a warning, and stays out of the rules', async (t) => {
-  let rules = '';
-  const run = async (script: string): Promise<string> => {
-    rules += script;
-    return '';
-  };
-  t.match(await warningsOf(t, { families: ['IPv4'], nodePortAddresses: ['primary'], run }), [
-    /"primary" is not supported/,
-  ]);
-  t.notMatch(rules, /primary/);
-});

@@ -75,13 +75,6 @@ export function installedMode(): ProxyMode | 'userspace' {
 /** Chooses the backend for Services: nftables, else iptables, else forwarding in this process. */
 export function chooseBackend({ mode, run, ...options }: BackendOptions): ServiceBackend {
   const { families, log, nodePortAddresses = [] } = options;
-  if (nodePortAddresses.includes('primary')) {
-    log.warn(
-      {},
-      'nodePortAddresses "primary" is not supported, so NodePorts open on all addresses; list IP ranges instead',
-    );
-    return chooseBackend({ ...options, mode, run, nodePortAddresses: [] });
-  }
   // tests pass their own `run`, which receives the nftables rules
   if (run !== undefined) return new KernelServices({ ...options, run });
   const chosen = mode ?? installedMode();
