@@ -47,6 +47,5 @@ export function clientCertificate(
     }
     return known;
   };
-  // `current` is not enumerable, because `kuorum up` compares settings to find those that the user's flags change
-  return Object.defineProperty({ ...known }, 'current', { value: current });
+  return { ...known, current };
 }

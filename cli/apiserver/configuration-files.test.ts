@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
 import { stringify } from 'yaml';
 import { readPolicyFile } from '../../apiserver/audit-files.ts';
@@ -267,7 +266,6 @@ void t.test('a renewed client certificate takes effect once its key matches', as
     ...['etcd-keyfile', 'kubelet-client-key', 'proxy-client-key-file'].map((flag) => `--${flag}=${key}`),
   ];
   const { etcdTls, kubeletClient, proxyClient } = settingsOf(flags);
-  t.ok(isDeepStrictEqual(kubeletClient, settingsOf(flags).kubeletClient), '`kuorum up` can compare the settings');
   const inUse = () => [etcdTls, kubeletClient, proxyClient].map((pem) => clientPemNow(pem!).cert);
   writeFileSync(cert, renewed.cert);
   t.strictSame(inUse(), [old.cert, old.cert, old.cert]);

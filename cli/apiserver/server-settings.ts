@@ -29,8 +29,8 @@ function etcdTlsFrom(values: FlagValues, log: Log): ApiServerOptions['etcdTls'] 
   if (ca === undefined && values.list('etcd-servers').some((url) => url.startsWith('https:'))) {
     throw new UserError('https:// in --etcd-servers needs --etcd-cafile');
   }
-  const client = clientCertificate(values, { cert: 'etcd-certfile', key: 'etcd-keyfile' }, log, ca);
-  return ca === undefined ? undefined : (client ?? { ca });
+  if (ca === undefined) return undefined;
+  return { ca, ...clientCertificate(values, { cert: 'etcd-certfile', key: 'etcd-keyfile' }, log, ca) };
 }
 
 function checkIssuers(issuers: readonly string[]): void {
@@ -105,12 +105,13 @@ function directivesFrom(directives: readonly string[]): string | undefined {
 function kubeletClientFrom(values: FlagValues, log: Log): ApiServerOptions['kubeletClient'] {
   const ca = optionalPem(values, 'kubelet-certificate-authority');
   const client = clientCertificate(values, { cert: 'kubelet-client-certificate', key: 'kubelet-client-key' }, log, ca);
-  // a spread would drop `client.current`
-  return Object.assign(client ?? { ca }, {
+  return {
+    ca,
+    ...client,
     preferredAddressTypes: values.list('kubelet-preferred-address-types'),
     port: values.number('kubelet-port'),
     timeoutMs: values.number('kubelet-timeout'),
-  });
+  };
 }
 
 const goawayChanceMax = 0.02;

@@ -1,10 +1,13 @@
 import { join } from 'node:path';
 import t from 'tap';
+import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { silentLog } from '../../base/log.ts';
 import type { ComponentFlags } from '../../cluster/components/component-options.ts';
+import { kubeletClientOf } from '../../cluster/components/replica.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { layoutOf } from '../../cluster/state/layout/layout.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
+import { readPair } from '../../cluster/state/pki/pem-files.ts';
 import { checkClusterFlags, readClusterFlags } from './cluster-flags.ts';
 
 const read = (flags: ComponentFlags): object =>
@@ -112,4 +115,21 @@ void t.test('the user is warned of API server flags that a cluster ignores', asy
   t.strictSame(await checkClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags }), [
     'flags.kube-apiserver: these flags have no effect here, only with `kuorum apiserver`: --tls-min-version, --v',
   ]);
+});
+
+void t.test('with --kubelet-* flags, an API server still finds kubelets and uses renewed certificates', async (t) => {
+  const config = parseClusterConfig('{replicas: 1, nodes: {count: 1, runtime: simulated}}', 'c');
+  const layout = layoutOf({ ...config, dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const { apiServer } = readClusterFlags(
+    layout,
+    { flags: { 'kube-apiserver': { 'kubelet-timeout': '9s' } } },
+    silentLog,
+  );
+  const client = (await kubeletClientOf(layout, silentLog, apiServer?.kubeletClient)).kubeletClient!;
+  t.equal(client.timeoutMs, 9000);
+  t.equal(client.hosts?.get('node-1'), '127.0.0.1');
+  const name = 'apiserver-kubelet-client';
+  await ensurePki(layout, false, [name]);
+  t.equal(clientPemNow(client).cert, readPair(layout.pkiDir, name).cert);
 });

@@ -110,11 +110,14 @@ function apiserverOptions(
   const settings = apiserverFlagsOf(layout, options);
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
-  const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two Egress objects never compare equal, so count `egress` as changed only if the user set its flag. Otherwise
-    // keep the cluster's own Egress, which can reach the nodes
-    name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
-  );
+  const hasFlag = (prefix: string): boolean =>
+    Object.keys(options.flags?.['kube-apiserver'] ?? {}).some((name) => name.replaceAll('_', '-').startsWith(prefix));
+  const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) => {
+    // these two settings contain functions, so they never compare equal
+    if (name === 'egress') return hasFlag('egress-selector-config-file');
+    if (name === 'kubeletClient') return hasFlag('kubelet-');
+    return !isDeepStrictEqual(value, before[name]);
+  });
   return Object.fromEntries(changed);
 }
 

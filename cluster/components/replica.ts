@@ -6,8 +6,6 @@ import { startApiServer, type ApiServerOptions } from '../../apiserver/server.ts
 import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { systemClock } from '../../base/clock.ts';
-import { clientPemNow } from '../../base/crypto/client-pem.ts';
-import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { InProcessPort } from '../../wire/grpc/in-process.ts';
@@ -140,18 +138,6 @@ async function frontProxyOf(
   };
 }
 
-/** Flags read their files only once. If they name the cluster's own certificate, this adds its renewals. */
-function withRenewals<T extends ClientPem>(fromFlags: T, own: ClientPem): T {
-  if (fromFlags.cert !== own.cert) return fromFlags;
-  let known: ClientPem = fromFlags;
-  const current = (): ClientPem => {
-    const { cert, key } = clientPemNow(own);
-    if (cert !== known.cert) known = { ca: fromFlags.ca, cert, key };
-    return known;
-  };
-  return { ...fromFlags, current };
-}
-
 /**
  * Returns the settings for calling kubelets. Empty if the cluster is from an older version, whose kubelets listened on
  * no port.
@@ -163,12 +149,11 @@ export async function kubeletClientOf(
 ): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {
   if (!existsSync(join(layout.pkiDir, 'apiserver-kubelet-client.crt'))) return {};
   const latest = latestLayout(layout);
-  const own = await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca');
   return {
     kubeletClient: {
-      ...(fromFlags
-        ? withRenewals(fromFlags, own)
-        : { ...own, preferredAddressTypes: ['InternalIP', 'ExternalIP', 'Hostname'] }),
+      ...(await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca')),
+      preferredAddressTypes: ['InternalIP', 'ExternalIP', 'Hostname'],
+      ...fromFlags,
       hosts: hasNodeNetwork(layout)
         ? // a simulated node of another machine reports a loopback address, so take the node's address from the layout
           { get: (node) => nodesElsewhere(latest()).find(({ name }) => name === node)?.addresses[0] }
