@@ -1,7 +1,4 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { machineTimeMs, systemClock } from '../../base/clock.ts';
-import { decodeShape } from '../../base/json-shape.ts';
-import { authoritiesOf } from '../authentication/certificate-chain.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
 import type { AuthSettings } from '../authorization/auth-settings.ts';
 
@@ -18,20 +15,6 @@ function dataOf({ clientCa, requestHeader }: Pick<AuthSettings, 'clientCa' | 're
     'requestheader-extra-headers-prefix': JSON.stringify(requestHeader.extraHeaderPrefixes),
   };
   return { ...(clientCa !== undefined && { 'client-ca-file': clientCa }), ...headers };
-}
-
-const namesIn = (json: string): string[] => decodeShape(JSON.parse(json), { '[]': 'string' });
-
-/** Adds our CAs or names to the stored ones, because other API servers may have other settings. Drops expired CAs. */
-function merged(key: string, stored: string | undefined, own: string): string {
-  if (stored === undefined || stored === own) return own;
-  try {
-    if (!key.endsWith('ca-file')) return JSON.stringify([...new Set([stored, own].flatMap(namesIn))]);
-    const valid = authoritiesOf(stored).filter(({ validTo }) => Date.parse(validTo) > machineTimeMs(systemClock));
-    return [...new Set([...valid, ...authoritiesOf(own)].map(String))].join('');
-  } catch {
-    return own; // the stored value is damaged
-  }
 }
 
 const same = (a: Record<string, string>, b: Record<string, string>): boolean =>
@@ -51,7 +34,6 @@ export const authenticationConfigMapHook = (
       return;
     }
     const known = (present['data'] ?? {}) as Record<string, string>;
-    for (const [key, own] of Object.entries(data)) data[key] = merged(key, known[key], own);
     if (same(known, data)) return;
     const changed: KubeObject = { ...structuredClone(present), data: { ...known, ...data } };
     await store.update('', 'configmaps', changed);
