@@ -5,6 +5,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
@@ -69,6 +70,16 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
   ],
 };
 
+const pipelined = [
+  `${head}\r\n`,
+  `${head}Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n`,
+  `${post}Authorization: Bearer x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n{}`,
+  `${post}Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n`,
+  'HEAD /version HTTP/1.1\r\nHost: x\r\n\r\n',
+  'CONNECT x:1 HTTP/1.1\r\nHost: x\r\n\r\n',
+  'G@T / HTTP/1.1\r\n\r\n',
+];
+
 /** the type, flags and stream id of a GOAWAY frame */
 const goAway = '\u0007\0\0\0\0\0';
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
@@ -113,6 +124,13 @@ void t.test('malformed HTTP gets an error or a closed connection, and other clie
     );
   }
   await isWell(t, 'after broken HTTP/1.1');
+  const random = seededRandom(1);
+  const pipelines = Array.from({ length: 60 }, () => {
+    const requests = Array.from({ length: 3 }, () => pipelined[random.below(pipelined.length)]);
+    return Buffer.from(`${requests.join('')}${head}Connection: close\r\n\r\n`);
+  });
+  await Promise.all(pipelines.map((bytes) => exchange(server, 'http/1.1', bytes, () => false)));
+  await isWell(t, 'after random pipelined requests');
   for (const [name, frames] of Object.entries(http2)) {
     // wait for a GOAWAY frame, or until the connection closes
     const answer = await exchange(server, 'h2', Buffer.concat(frames), (so) => so.includes(goAway));

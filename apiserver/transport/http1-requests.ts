@@ -1,4 +1,4 @@
-import { ServerResponse, type IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
@@ -7,6 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
+import { upgradeResponse } from '../../base/http/upgrade-response.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import type { IncomingRequest } from './http-context.ts';
@@ -172,12 +173,8 @@ export class Http1Requests {
 
   /** Handles an upgrade. A handler may take over the connection; otherwise the client gets an HTTP response. */
   #answerUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
-    const response = new ServerResponse(request);
-    response.shouldKeepAlive = false;
-    response.assignSocket(socket);
-    socket.on('error', () => socket.destroy());
-    // close the connection after the response, even if the client keeps it open
-    response.once('finish', () => socket.destroySoon());
+    const response = upgradeResponse(request, socket);
+    if (response === undefined) return;
     this.#intake.answer(arrivalOf(request, response), undefined, () => {
       response.detachSocket(socket);
       return { request, socket, head };

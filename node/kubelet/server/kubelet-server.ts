@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
+import { upgradeResponse } from '../../../base/http/upgrade-response.ts';
 import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
 import { setTrustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -16,7 +17,7 @@ import { deletedPods } from './deleted-pods.ts';
 import { configz, healthz, metrics, stats, usageHistory } from './report-handlers.ts';
 import { run } from './run-command.ts';
 import { runningPods } from './running-pods.ts';
-import { responseOn, stream, streamOpeners } from './streaming.ts';
+import { stream, streamOpeners } from './streaming.ts';
 import type { KubeletRequest, KubeletServerOptions } from './kubelet-request.ts';
 import { answerJson, answerText } from './kubelet-request.ts';
 
@@ -85,7 +86,8 @@ export class KubeletServer {
     setTrustingContext(this.#server, { cert, key, ...(clientCa !== undefined && { ca: clientCa }) });
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       this.#upgraded.add(socket.once('close', () => this.#upgraded.delete(socket)));
-      void this.#answer(request, responseOn(request, socket), { socket, head });
+      const response = upgradeResponse(request, socket);
+      if (response !== undefined) void this.#answer(request, response, { socket, head });
     });
     this.#server.on('secureConnection', parseFromStream);
     this.#server.on('clientError', refuseUnreadable);

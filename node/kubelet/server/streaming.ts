@@ -1,6 +1,4 @@
 /** Serves exec, attach and portForward: asks the runtime for a streaming URL, and proxies the client to that URL. */
-import { ServerResponse } from 'node:http';
-import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
@@ -124,16 +122,6 @@ async function urlOf(open: Opener, request: KubeletRequest): Promise<string | un
     answerText(request.response, code ?? 500, messageOf(error));
     return undefined;
   }
-}
-
-/** Makes an HTTP response for a connection that Node.js has handed over for an upgrade. */
-export function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
-  const response = new ServerResponse(request);
-  response.shouldKeepAlive = false;
-  response.assignSocket(socket);
-  socket.on('error', () => socket.destroy());
-  response.once('finish', () => socket.end());
-  return response;
 }
 
 /** Connects the client with the runtime. Both speak SPDY or WebSocket, so all bytes pass unchanged. */

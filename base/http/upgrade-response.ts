@@ -1,0 +1,20 @@
+import { ServerResponse, type IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+
+/**
+ * Makes an HTTP response for a connection that Node.js has handed over for an upgrade. If the connection still owes
+ * the response to an earlier, pipelined request, this closes it and returns undefined.
+ */
+export function upgradeResponse(request: IncomingMessage, socket: Socket): ServerResponse | undefined {
+  socket.on('error', () => socket.destroy());
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  try {
+    response.assignSocket(socket);
+  } catch {
+    socket.destroy();
+    return undefined;
+  }
+  // close the connection after the response, even if the client keeps it open
+  return response.once('finish', () => socket.destroySoon());
+}
