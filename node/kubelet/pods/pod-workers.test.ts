@@ -11,7 +11,7 @@ import { PodWorkers } from './pod-workers.ts';
 const podWith = (image: string): Pod => ({ metadata: { uid: 'u' }, spec: { containers: [{ name: 'c', image }] } });
 
 /** Runs a pod with a sandbox and no container. `pull` answers image pulls; status patches return `stored.pod`. */
-function runPod(t: Test, image: string, pull: () => Promise<never>) {
+function runPod(t: Test, image: string, pull: () => Promise<never>, more: object = {}) {
   const stored = { pod: podWith(image) };
   const pulled: string[] = [];
   const sandbox = { id: 's', state: sandboxState.ready as number, metadata: { attempt: 0 }, annotations: {} };
@@ -33,6 +33,7 @@ function runPod(t: Test, image: string, pull: () => Promise<never>) {
     simulates: () => false,
     runtimeNameFor: () => 'test',
     maybeRefetchNode: async () => {},
+    ...more,
   };
   const actions = new PodActions(options as never);
   const workers = new PodWorkers({ ...options, actions } as never);
@@ -60,6 +61,15 @@ void t.test('the kubelet stops without waiting for an image pull', async (t) => 
 void t.test('an eviction or a node shutdown ends a pod without waiting for its image pull', async (t) => {
   const { workers, pulled } = runPod(t, 'large', longPull(t));
   await eventually('the pull begins', () => pulled.length > 0);
+  workers.disrupt('u', { reason: 'Evicted', message: '', graceMs: 0, isDisruption: true });
+  await eventually('the pod ends', () => workers.hasEnded('u'));
+});
+
+void t.test('a pod that is evicted before its admission ends', async (t) => {
+  const { workers } = runPod(t, 'large', longPull(t), {
+    cri: { call: async () => ({ items: [], containers: [] }) },
+    admit: () => undefined,
+  });
   workers.disrupt('u', { reason: 'Evicted', message: '', graceMs: 0, isDisruption: true });
   await eventually('the pod ends', () => workers.hasEnded('u'));
 });

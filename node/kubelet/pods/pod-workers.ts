@@ -260,7 +260,7 @@ export class PodWorkers {
   #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
     const ranBefore = observed.sandboxes.length > 0 || isPodFinished(pod) || pod.metadata?.deletionTimestamp;
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
-    if (!ranBefore) record.failure = this.#options.admit(pod, this.#others(record).map(heldBy));
+    if (!ranBefore) record.failure ??= this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
     if (record.failure)
       this.#options.recorder.event(pods, pod, 'Warning', record.failure.reason, record.failure.message);
