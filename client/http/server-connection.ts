@@ -92,6 +92,8 @@ export class ServerConnection {
     this.#cancelProbe = undefined;
     this.#http2?.close();
     await (await this.#http1)?.close();
+    // behind a proxy, undici no longer knows the requests that began before a certificate renewal
+    for (const exchange of this.#exchanges) exchange.abandon(new Error('the client is closed'));
   }
 
   #scheduleProbe(delayMs: number): void {

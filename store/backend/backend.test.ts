@@ -60,7 +60,7 @@ void t.test('level: keeps its tables if a file that points to them is lost', asy
     const content = await readFile(join(store, name));
     await rm(join(store, name));
     const opening = LevelBackend.open(store).then((opened) => opened.close());
-    await t.rejects(opening, { kind: 'corrupt' }, name);
+    await t.rejects(opening, /is damaged/, name);
     await writeFile(join(store, name), content);
   }
   const repaired = await LevelBackend.open(store);
