@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
-import { systemClock } from '../../base/clock.ts';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { KubeconfigError, loadKubeconfig } from '../../client/kubeconfig.ts';
 import type { ClientConfig, KubeClient } from '../../client/types.ts';
-import { CertificateStore } from '../../node/kubelet/certificates/certificate-store.ts';
+import { CertificateStore, lifetimeOf } from '../../node/kubelet/certificates/certificate-store.ts';
 import type { CertificatePair } from '../../node/kubelet/certificates/request-certificate.ts';
 import { RotatingCertificate } from '../../node/kubelet/certificates/rotating-certificate.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
@@ -83,7 +83,7 @@ export async function kubeletClient(
   const chance = systemRandom.next();
   const initial = isNew ? undefined : pairIn(configFrom(path));
   const certificate = await RotatingCertificate.open({ store, need, initial, clock: systemClock, log, chance });
-  const hasExpired = initial !== undefined && certificate.pair === undefined;
+  const hasExpired = initial !== undefined && lifetimeOf(initial).untilMs <= machineTimeMs(systemClock);
   const needsBootstrap = bootstrap !== undefined && (isNew || hasExpired);
   if (!needsBootstrap && !rotateCertificates) return plainClient();
   if (needsBootstrap) {
