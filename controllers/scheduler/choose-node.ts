@@ -21,6 +21,8 @@ export interface ChooseOptions {
   readonly startAt?: number;
   /** nominated pods of equal or higher priority; the filters treat them as running on their nominated nodes */
   readonly expected?: readonly Nomination[];
+  /** the pod's nominated node. If it passes the filters, no other node is considered */
+  readonly nominated?: string | undefined;
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];
   /** filtering stops once this percentage of the nodes is found feasible; 0 for Kubernetes' default */
@@ -68,6 +70,9 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
   }
   const only = filter.onlyNodes();
   const candidates = only ? [...only.names].flatMap((name) => view.nodeNamed(name) ?? []) : view.nodes;
+  const nominated = options.nominated && candidates.find(({ name }) => name === options.nominated);
+  if (nominated && filter.refusal(nominated) === undefined)
+    return { nodes: [filter.changed(nominated)], reasons: new Map(), plugins: new Set() };
   const enough = feasibleNodesToFind(candidates.length, options.percentageOfNodesToScore);
   const nodes: NodeInfo[] = [];
   const reasons = new Map<string, number>();

@@ -33,6 +33,9 @@ export async function chooseWithExtenders(
     }
   }
   const [first] = nodes;
+  // If an extender has refused the nominated node, the other nodes have not been tried yet.
+  if (first === undefined && found.nodes.some(({ name }) => name === options.nominated))
+    return chooseWithExtenders(pod, view, extenders, { ...options, nominated: undefined }, log);
   if (first === undefined) return unschedulable(found, view.nodes.length);
   if (nodes.length === 1) return { node: first };
   const totals = totalScores(pod, view, nodes, options.scores);

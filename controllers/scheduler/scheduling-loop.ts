@@ -204,8 +204,9 @@ export class SchedulingLoop {
     const { cache, random, nominations, preemptor } = this.#options;
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
+    const nominated = nominations.nodeOf(pod);
     // reuse the cached "unschedulable" result of an equivalent pod, unless this pod has a nominated node
-    const isCacheable = nominations.nodeOf(pod) === undefined;
+    const isCacheable = nominated === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
     const known = isCacheable ? this.#refusals.find(info, state) : undefined;
     if (known) {
@@ -213,7 +214,8 @@ export class SchedulingLoop {
       return false;
     }
     const startAt = this.#startAt++;
-    const outcome = chooseNode(info, cache, { ...profile, random, startAt, expected: nominations.before(pod) });
+    const expected = nominations.before(pod);
+    const outcome = chooseNode(info, cache, { ...profile, random, startAt, expected, nominated });
     if (outcome.node !== undefined) return this.#place(info, outcome);
     const preemption = profile.preemption && cache.nodes.length > 0 && preemptor.plan(info, cache, profile, startAt);
     const refusal = this.#conclude(info, profile, outcome, preemption || undefined);
@@ -226,7 +228,8 @@ export class SchedulingLoop {
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
     const startAt = this.#startAt++;
-    const options = { ...profile, random, startAt, expected: nominations.before(pod) };
+    const expected = nominations.before(pod);
+    const options = { ...profile, random, startAt, expected, nominated: nominations.nodeOf(pod) };
     const outcome = await chooseWithExtenders(info, cache, extenders, options, log);
     const uid = pod.metadata?.uid ?? '';
     // the pod may be deleted during each wait for the extenders

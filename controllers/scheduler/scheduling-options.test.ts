@@ -61,6 +61,30 @@ void t.test('an extender filters, scores and binds', async (t) => {
   t.equal(get('a').spec?.nodeName, 'n3');
 });
 
+for (const hasExtender of [false, true]) {
+  void t.test(
+    `a pod gets its nominated node if it fits there${hasExtender ? ' and an extender agrees' : ''}`,
+    async (t) => {
+      const file = await extender(t, 'filterVerb: filter', (_, { NodeNames }) => ({
+        NodeNames: (NodeNames as string[]).filter((name) => name !== 'refused'),
+      }));
+      const options = hasExtender ? readSchedulerConfiguration(file).scheduling : {};
+      const { get, isBound, server } = await scheduledCluster(t, ['n1', 'n2', 'refused'], options);
+      const nodeFor = async (name: string, cpu: string, nominatedNodeName: string) => {
+        const spec = { containers: [{ name: 'c', resources: { requests: { cpu } } }] };
+        server.store.create(pods, 'default', { metadata: { name }, spec, status: { nominatedNodeName } } as Pod);
+        await eventually(`${name} is bound`, () => isBound(name));
+        return get(name).spec?.nodeName;
+      };
+      t.equal(await nodeFor('a', '3', 'n1'), 'n1');
+      t.equal(await nodeFor('b', '1', 'n1'), 'n1', 'although empty nodes score higher');
+      t.not(await nodeFor('c', '1', 'n1'), 'n1', 'the node is full');
+      t.not(await nodeFor('d', '1', 'missing'), 'missing');
+      t.equal(await nodeFor('e', '1', 'refused'), hasExtender ? 'n2' : 'refused');
+    },
+  );
+}
+
 for (const ignorable of [true, false]) {
   void t.test(`pods ${ignorable ? 'are bound if an ignorable' : 'wait if a required'} extender fails`, async (t) => {
     let asked = 0;

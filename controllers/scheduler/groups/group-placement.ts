@@ -125,7 +125,7 @@ export class GroupPlacement implements GroupProbe {
     const { cache, nominations, random } = this.#options;
     const { profile, startAt } = this.#attempt;
     const expected = nominations.before(pod).filter(({ info }) => !cache.isAssumed(info.pod.metadata?.uid ?? ''));
-    return { ...profile, random, startAt, expected };
+    return { ...profile, random, startAt, expected, nominated: nominations.nodeOf(pod) };
   }
 }
 

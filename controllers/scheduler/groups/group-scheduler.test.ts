@@ -127,3 +127,13 @@ void t.test('a pod whose priority differs from its group’s is not scheduled', 
   await eventually('the group has its scheduling condition', () => state('gang') !== undefined);
   t.hasStrict(state('gang'), { status: 'False', reason: 'SchedulerError', message });
 });
+
+void t.test('the pods of a gang get their nominated nodes', async (t) => {
+  const { group, bound, get, store } = await start(t, 'n1', 'n2');
+  const containers = [{ name: 'c', resources: { requests: { cpu: '2' } } }];
+  const pod = { spec: { containers, schedulingGroup: { podGroupName: 'gang' } }, status: { nominatedNodeName: 'n2' } };
+  group('gang', 2);
+  for (const name of ['a', 'b']) store.create(pods, 'default', { metadata: { name }, ...pod });
+  await eventually('both are bound', () => bound().length === 2);
+  t.strictSame([get('a').spec?.nodeName, get('b').spec?.nodeName], ['n2', 'n2']);
+});
