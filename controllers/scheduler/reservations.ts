@@ -6,12 +6,13 @@ import type { NodeInfo, PodInfo } from './framework.ts';
 /**
  * The reservation that a plugin holds for a pod between the choice of its node and the binding.
  * The scheduler calls `permit`, `preBind` and `bound` in this order, or `unreserve` if a step fails.
+ * `signal` aborts if the pod or the node is deleted, or the scheduler stops.
  */
 export interface Reservation {
-  /** Resolves once the pod may be bound, and rejects if it may not. `signal` aborts if the pod is deleted. */
+  /** Resolves once the pod may be bound, and rejects if it may not. */
   permit?(signal: AbortSignal): Promise<void>;
   /** makes the API writes that must precede the binding, such as binding the pod's claims */
-  preBind?(): Promise<void>;
+  preBind?(signal: AbortSignal): Promise<void>;
   bound?(): void;
   /** releases the reservation, because the pod will not be bound to the node */
   unreserve?(): void | Promise<void>;
@@ -24,8 +25,6 @@ export interface ReservePlugin {
    * nothing, and throws if the node no longer has the resources.
    */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
-  /** cancels the plugin's pending waits when the scheduler stops */
-  stop?(): void;
 }
 
 /** kube-scheduler's maximum wait in the permit phase */
@@ -33,12 +32,14 @@ const permitMsMax = 15 * 60_000;
 
 /** The reservations of all plugins for a pod on a node. */
 export class Reservations {
+  readonly node: string;
   readonly #held: readonly Reservation[];
   readonly #abort = new AbortController();
   readonly #clock: Clock;
   readonly #log: Log;
 
-  private constructor(held: readonly Reservation[], clock: Clock, log: Log) {
+  private constructor(node: string, held: readonly Reservation[], clock: Clock, log: Log) {
+    this.node = node;
     this.#held = held;
     this.#clock = clock;
     this.#log = log;
@@ -59,10 +60,10 @@ export class Reservations {
         if (reservation) held.push(reservation);
       }
     } catch (error) {
-      void new Reservations(held, clock, log).unreserve();
+      void new Reservations(node.name, held, clock, log).unreserve();
       throw error;
     }
-    return held.length === 0 ? undefined : new Reservations(held, clock, log);
+    return held.length === 0 ? undefined : new Reservations(node.name, held, clock, log);
   }
 
   /** Waits until all plugins permit the binding, then runs their `preBind` steps. */
@@ -78,10 +79,10 @@ export class Reservations {
     } finally {
       cancel();
     }
-    for (const each of this.#held) await each.preBind?.();
+    for (const each of this.#held) await each.preBind?.(signal);
   }
 
-  /** Aborts the permit phase, so that `prepare` rejects with `reason`. */
+  /** Aborts the plugins' waits, so that `prepare` rejects with `reason`. */
   cancel(reason: string): void {
     this.#abort.abort(new Error(reason));
   }

@@ -256,6 +256,12 @@ void t.test('a pod is rescheduled if its volume is provisioned on a different no
   t.equal(get('db').spec?.nodeName, 'n2');
 });
 
+void t.test('a pod stops waiting for its volume when its node is deleted', async (t) => {
+  const { server, get } = await provisioningCluster(t);
+  server.store.delete(nodes, '', 'n1', undefined);
+  await t.resolves(eventually('a new attempt', () => get('db').status?.conditions?.[0]?.reason === 'Unschedulable'));
+});
+
 void t.test('the requests of a nominated pod are counted only once while it is being bound', async (t) => {
   const { create, get, isBound } = await provisioningCluster(t, { nominatedNodeName: 'n1' });
   create('next', '2');

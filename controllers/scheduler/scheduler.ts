@@ -137,7 +137,7 @@ const nodeHandlers = (cache: ClusterCache, loop: SchedulingLoop): InformerHandle
   },
   deleted(node) {
     cache.removeNode(node.metadata?.name ?? '');
-    loop.changed('node-removed');
+    loop.nodeDeleted(node.metadata?.name ?? '');
   },
 });
 

@@ -104,6 +104,11 @@ export class SchedulingLoop {
     this.#binder.deleted(uid);
   }
 
+  nodeDeleted(name: string): void {
+    this.#binder.nodeDeleted(name);
+    this.changed('node-removed');
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { queue, clock } = this.#options;
     const cancelFlush = clock.every(flushPeriodMs, () => {

@@ -11,7 +11,7 @@ import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { Extender } from '../extender.ts';
 import type { Nominations } from '../nominations.ts';
 import type { PodInfo } from '../framework.ts';
-import type { Reservations, ReservePlugin } from '../reservations.ts';
+import type { Reservations } from '../reservations.ts';
 import type { WaitingPods } from './waiting-pods.ts';
 
 export interface PodBinderOptions {
@@ -20,7 +20,6 @@ export interface PodBinderOptions {
   readonly nominations: Nominations;
   readonly waiting: WaitingPods;
   readonly extenders: readonly Extender[];
-  readonly reservePlugins: readonly ReservePlugin[];
   readonly recorderOf: (pod: Pod) => EventRecorder;
   readonly requests: BackgroundWork;
   readonly clock: Clock;
@@ -62,14 +61,18 @@ export class PodBinder {
     this.#preparing.add(ready);
   }
 
-  /** Call it when a pod is deleted. It cancels the pod's wait for the plugins' permission to bind. */
+  /** Call it when a pod is deleted. It cancels the pod's wait for permission, volumes or devices. */
   deleted(uid: string): void {
     this.#reserved.get(uid)?.cancel('the pod was deleted');
   }
 
+  /** Cancels the waits of the pods that were to run on this node, so that they are scheduled again. */
+  nodeDeleted(name: string): void {
+    for (const reserved of this.#reserved.values()) if (reserved.node === name) reserved.cancel('the node was deleted');
+  }
+
   async stop(): Promise<void> {
     for (const reserved of this.#reserved.values()) reserved.cancel('the scheduler was stopped');
-    for (const plugin of this.#options.reservePlugins) plugin.stop?.();
     await this.#preparing.below(1);
   }
 

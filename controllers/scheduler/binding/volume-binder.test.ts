@@ -47,7 +47,7 @@ void t.test('a volume that is reserved for one pod is not chosen for the next', 
 
 void t.test('a binding fails if the provisioner refuses the node before the cache shows the request', async (t) => {
   const { binder, informers } = binderWith([]);
-  const binding = binder.bind(podOf('a'), node, binder.decide(podOf('a'), node));
+  const binding = binder.bind(podOf('a'), node, binder.decide(podOf('a'), node), new AbortController().signal);
   await nextTurn();
   informers.set(refs.persistentVolumeClaims, claimOf('a', '3'));
   binder.changed();

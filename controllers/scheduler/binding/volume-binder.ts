@@ -23,7 +23,6 @@ export class VolumeBinder implements ReservePlugin {
   readonly #bindMsOf: (pod: Pod) => number | undefined;
   /** the `bind` calls that wait for a claim or a volume to change */
   readonly #waiting = new Waiters();
-  #stopped = false;
 
   constructor(
     client: KubeClient,
@@ -43,7 +42,7 @@ export class VolumeBinder implements ReservePlugin {
     const { chosen } = this.#storage;
     for (const { claim, volume } of decisions) if (volume) chosen?.set(volume.metadata?.name, claim.metadata?.uid);
     const release = (): void => decisions.forEach(({ volume }) => chosen?.delete(volume?.metadata?.name));
-    return { preBind: () => this.bind(pod, node, decisions), bound: release, unreserve: release };
+    return { preBind: (signal) => this.bind(pod, node, decisions, signal), bound: release, unreserve: release };
   }
 
   /** Decides how each unbound claim of the pod gets a volume on the node; empty if all are bound. */
@@ -56,7 +55,7 @@ export class VolumeBinder implements ReservePlugin {
   }
 
   /** Resolves when all claims of the pod are bound. Rejects if a claim gets no volume that the node can use. */
-  async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[]): Promise<void> {
+  async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[], signal: AbortSignal): Promise<void> {
     const asked = new Map<string | undefined, number>();
     for (const { claim, volume } of decisions) {
       if (volume !== undefined) await this.#assign(volume, claim);
@@ -64,20 +63,15 @@ export class VolumeBinder implements ReservePlugin {
     }
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
     while (!this.#areBound(pod, node, asked)) {
-      if (this.#stopped) throw new Error('the scheduler was stopped');
+      signal.throwIfAborted();
       const leftMs = untilMs - this.#clock.monotonicMs();
       if (leftMs <= 0) throw new Error('timed out waiting for the claims to be bound');
-      await this.#waiting.wait(leftMs, this.#clock);
+      await this.#waiting.wait(leftMs, this.#clock, signal);
     }
   }
 
   changed(): void {
     this.#waiting.wakeAll();
-  }
-
-  stop(): void {
-    this.#stopped = true;
-    this.changed();
   }
 
   /** Asks the provisioner for a volume on the node. Resolves with the claim that has this request. */

@@ -60,3 +60,18 @@ void t.test('a claim records the devices allocated to a pod, and is unreserved i
     reservedFor: [{ resource: 'pods', name: 'a' }],
   });
 });
+
+void t.test('a claim is unreserved if its pod is deleted while the device is being prepared', async (t) => {
+  const { store } = (await scheduledCluster(t, ['n2'])).server;
+  const isReserved = (): boolean =>
+    (store.get(resourceClaims, 'default', 'gpu') as ResourceClaim).status?.reservedFor?.[0]?.name === 'a';
+  const devices = [{ name: 'gpu-0', bindingConditions: ['Attached'] }];
+  store.create(deviceClasses, '', { metadata: { name: 'gpu' }, spec: {} } as KubeObject);
+  store.create(resourceSlices, '', { ...slice, spec: { ...slice.spec, devices } } as KubeObject);
+  store.create(resourceClaims, 'default', claim);
+  const spec = { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] };
+  store.create(pods, 'default', { metadata: { name: 'a' }, spec } as Pod);
+  await eventually('the claim is reserved', isReserved);
+  store.delete(pods, 'default', 'a', undefined);
+  await t.resolves(eventually('the claim is free', () => !isReserved()));
+});

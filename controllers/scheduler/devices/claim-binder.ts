@@ -31,7 +31,6 @@ export class ClaimBinder implements ReservePlugin {
   readonly #recorderOf: (pod: Pod) => EventRecorder;
   /** the pods that wait for their devices to be prepared */
   readonly #waiting = new Waiters();
-  #stopped = false;
 
   /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
   constructor(
@@ -57,11 +56,6 @@ export class ClaimBinder implements ReservePlugin {
     this.#waiting.wakeAll();
   }
 
-  stop(): void {
-    this.#stopped = true;
-    this.changed();
-  }
-
   reserve({ pod, requests }: PodInfo, { node }: NodeInfo): Reservation | undefined {
     const wanted = podDevices(pod, requests, this.#devices);
     if (wanted === undefined) return undefined;
@@ -73,7 +67,7 @@ export class ClaimBinder implements ReservePlugin {
     /** the claims that were written so far, to undo after a failure */
     const written: ResourceClaim[] = [];
     return {
-      preBind: async () => {
+      preBind: async (signal) => {
         for (const { claim, allocation } of allocations) {
           await this.#allocate(pod, claim, allocation, extended, written);
         }
@@ -82,7 +76,7 @@ export class ClaimBinder implements ReservePlugin {
           const message = `waiting for binding conditions for device on node ${keyOf(node)}`;
           this.#recorderOf(pod).event(pods, pod, 'Normal', 'BindingConditionsPending', message);
         }
-        await this.#prepared(written, this.#boundMsOf(pod));
+        await this.#prepared(written, this.#boundMsOf(pod), signal);
       },
       unreserve: async () => {
         for (const { claim } of allocations) this.#devices.forget(claim);
@@ -159,7 +153,7 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /** Resolves once the drivers have prepared all devices that need preparation before the binding. */
-  async #prepared(claims: readonly ResourceClaim[], msMax: number | undefined): Promise<void> {
+  async #prepared(claims: readonly ResourceClaim[], msMax: number | undefined, signal: AbortSignal): Promise<void> {
     for (;;) {
       const latest = claims.map((claim) => {
         const seen = this.#devices.current(claim);
@@ -168,8 +162,8 @@ export class ClaimBinder implements ReservePlugin {
       const states = latest.map((claim) => bindingState(claim, this.#clock.nowMs(), msMax));
       if (states.includes('failed')) throw new Error('the devices of the pod could not be prepared');
       if (!states.includes('waiting')) return;
-      if (this.#stopped) throw new Error('the scheduler was stopped');
-      await this.#waiting.wait(recheckMs, this.#clock);
+      signal.throwIfAborted();
+      await this.#waiting.wait(recheckMs, this.#clock, signal);
     }
   }
 
