@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Test } from 'tap';
-import { endpoints, endpointSlices, pods, services } from '../../../client/resources.ts';
+import { sleep } from '../../../base/clock.ts';
+import { endpoints, endpointSlices, nodes, pods, services } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
@@ -72,4 +73,18 @@ void t.test('orphaned slices outlive their Service', async (test) => {
   store.delete(services, 'default', 'later', undefined);
   await eventually('only one slice is left', () => list(endpoints).length === 0 && list(endpointSlices).length === 1);
   test.hasStrict(list(endpointSlices), [{ metadata: { labels: { 'kubernetes.io/service-name': 'web' } } }]);
+});
+
+void t.test('an endpoint follows the zone of a Node that appears after its pod', async (test) => {
+  const { create, list, patch, addPod, haveAddresses } = await start(test);
+  const inZone = (zone: string) => ({ metadata: { name: 'n1', labels: { 'topology.kubernetes.io/zone': zone } } });
+  const zone = () => list(endpointSlices)[0]?.endpoints?.[0]?.zone;
+  create(services, { metadata: { name: 'web' }, spec });
+  addPod('a');
+  await eventually('one address', haveAddresses(1));
+  await sleep(100); // the slice's own event causes one more sync
+  create(nodes, inZone('a'));
+  await test.resolves(eventually('the first zone', () => zone() === 'a'));
+  patch(nodes, 'n1', inZone('b'));
+  await test.resolves(eventually('the changed zone', () => zone() === 'b'));
 });

@@ -7,8 +7,9 @@ import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Lister } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { ManagedSlices } from '../managed-slices.ts';
+import { podsByNode } from '../pods-by-node.ts';
 import { reconciler } from '../reconciler.ts';
-import { podsOf, podsOfServices } from '../service-index.ts';
+import { podsOf, podsOfServices, servicesSelecting } from '../service-index.ts';
 import { hasManagedEndpoints } from '../service-ports.ts';
 import { TriggerTimes, withTriggerTime } from '../trigger-times.ts';
 import { changed, watch } from '../watch.ts';
@@ -22,6 +23,8 @@ export function endpointSliceController(context: ControllerContext): Controller 
   const known = context.informers.informer(services).lister;
   const endpoints = new ServiceEndpoints(context);
   const spreadServices = (): string[] => known.list().filter(isSpread).map(keyOf);
+  const podsOn = podsByNode(context.informers);
+  const servicesOn = (node: Node): string[] => podsOn(keyOf(node)).flatMap((pod) => servicesSelecting(known, pod));
   return reconciler(context, {
     name: 'endpointslice',
     for: services,
@@ -29,8 +32,8 @@ export function endpointSliceController(context: ControllerContext): Controller 
     watches: [
       podsOfServices(known),
       // Each endpoint includes the zone of its node, and topology hints depend on all nodes.
-      watch(nodes, { on: ['updated'], when: changed(zoneOf), wakes: () => known.list().map(keyOf) }),
-      watch(nodes, { when: changed((node) => isReady(node)), wakes: spreadServices }),
+      watch(nodes, { on: ['added', 'updated'], when: changed(zoneOf), wakes: servicesOn }),
+      watch(nodes, { when: changed((node) => [isReady(node), zoneOf(node)]), wakes: spreadServices }),
     ],
     reconcile: (service, key) => endpoints.sync(service, key),
     forget: (key) => endpoints.forget(key),
