@@ -14,3 +14,17 @@ export async function deleteByUid<T extends KubeObject>(client: ResourceClient<T
     if (!isNotFound(error) && !isConflict(error)) throw error;
   }
 }
+
+/** Deletes the objects in turn until `signal` aborts. Continues after a failure, and throws the first at the end. */
+export async function deleteEach<T extends KubeObject>(
+  client: ResourceClient<T>,
+  objects: readonly T[],
+  signal: AbortSignal,
+): Promise<void> {
+  const errors: unknown[] = [];
+  for (const object of objects) {
+    signal.throwIfAborted();
+    await deleteByUid(client, object).catch((error: unknown) => errors.push(error));
+  }
+  if (errors.length > 0) throw errors[0];
+}

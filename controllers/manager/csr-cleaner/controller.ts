@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteEach } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 import { isOutdated } from './plan.ts';
 
@@ -20,9 +20,8 @@ function expiryMs({ status }: CertificateSigningRequest): number | undefined {
 export function csrCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers, settings } = context;
   const requests = informers.informer(certificateSigningRequests).lister;
-  return periodicController(context, settings.csrCleanerPeriodMs, async () => {
-    for (const request of requests.list())
-      if (isOutdated(request, expiryMs(request), clock.nowMs()))
-        await deleteByUid(client.resource(certificateSigningRequests), request);
+  return periodicController(context, settings.csrCleanerPeriodMs, (signal) => {
+    const outdated = requests.list().filter((request) => isOutdated(request, expiryMs(request), clock.nowMs()));
+    return deleteEach(client.resource(certificateSigningRequests), outdated, signal);
   });
 }

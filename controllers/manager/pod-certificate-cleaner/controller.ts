@@ -1,6 +1,6 @@
 import { podCertificateRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteEach } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 
 const periodMs = 5 * 60_000;
@@ -11,10 +11,9 @@ const ageMsMax = 15 * 60_000;
 export function podCertificateCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const requests = informers.informer(podCertificateRequests, { mayBeUnknown: true }).lister;
-  return periodicController(context, periodMs, async () => {
-    for (const request of requests.list()) {
-      const age = clock.nowMs() - Date.parse(request.metadata?.creationTimestamp ?? '');
-      if (age >= ageMsMax) await deleteByUid(client.resource(podCertificateRequests), request);
-    }
+  return periodicController(context, periodMs, (signal) => {
+    const cutoffMs = clock.nowMs() - ageMsMax;
+    const old = requests.list().filter(({ metadata }) => Date.parse(metadata?.creationTimestamp ?? '') <= cutoffMs);
+    return deleteEach(client.resource(podCertificateRequests), old, signal);
   });
 }
