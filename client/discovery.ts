@@ -106,3 +106,7 @@ function resourcesOf(list: unknown, groupVersion: string): DiscoveredResource[] 
 }
 
 export const resourceId = (ref: ResourceRef): string => `${ref.resource}.${ref.version}.${ref.group}`;
+
+/** True if a version of the group did not respond, so that a resource which discovery lacks may still exist. */
+export const isGroupIncomplete = ({ failures }: Discovery, group: string): boolean =>
+  failures.some(({ groupVersion }) => (groupVersion.split('/').at(-2) ?? '') === group);

@@ -3,7 +3,7 @@ import type { CustomResourceDefinition } from '../../../api/types/apiextensions-
 import type { StorageVersionMigration } from '../../../api/types/storagemigration-v1.ts';
 import { ApiError, type KubeObject, type Lister, type ResourceRef } from '../../../client/types.ts';
 import { ifFound, isConflict, isExpired, isNotFound, messageOf } from '../../../client/api-errors.ts';
-import { discoverResources } from '../../../client/discovery.ts';
+import { discoverResources, isGroupIncomplete } from '../../../client/discovery.ts';
 import { customResourceDefinitions, storageVersionMigrations } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -48,9 +48,10 @@ class Migrator {
     const own = this.#migrations.list().filter((migration) => resourceKey(migration) === key);
     const next = nextMigration(own);
     if (next === undefined) return;
-    const { resources } = await discoverResources(this.#context.client, signal);
-    const ref = resources.find(({ resource, group }) => `${resource}.${group}` === key);
+    const discovery = await discoverResources(this.#context.client, signal);
+    const ref = discovery.resources.find(({ resource, group }) => `${resource}.${group}` === key);
     if (ref === undefined) {
+      if (isGroupIncomplete(discovery, next.spec?.resource.group ?? '')) throw new Error(`cannot discover ${key}`);
       const ageMs = this.#context.clock.nowMs() - Date.parse(next.metadata?.creationTimestamp ?? '');
       if (ageMs < unservedMsMax) throw new Error(`${key} is not served yet`);
       await this.#finish(next, 'Failed', 'the server does not serve this resource');
