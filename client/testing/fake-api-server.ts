@@ -61,6 +61,10 @@ export class FakeApiServer {
     return `http://127.0.0.1:${(this.#http.address() as AddressInfo).port}`;
   }
 
+  isWatched(path: string): boolean {
+    return [...this.#watches].some(({ req }) => req.url?.startsWith(`${path}?`));
+  }
+
   /** Destroys the sockets of all watches. */
   dropWatches(): void {
     for (const watch of this.#watches) watch.destroy();

@@ -1,6 +1,9 @@
 /** Controllers that find resources through discovery must notice when a CRD or one of its versions goes away. */
 import t from 'tap';
+import { isConditionTrue } from '../../api/meta/conditions.ts';
 import type { ResourceQuota } from '../../api/types/core-v1.ts';
+import type { StorageVersionMigration } from '../../api/types/storagemigration-v1.ts';
+import { systemClock } from '../../base/clock.ts';
 import { silentLog as log } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import * as refs from '../../client/resources.ts';
@@ -8,6 +11,7 @@ import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.
 import type { ResourceRef } from '../../client/types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from './controller-manager.ts';
+import { startCluster } from './testing/cluster.ts';
 
 void t.test('a CRD replaces a broken version while another API group is down', async (t) => {
   const { jobs, persistentVolumeClaims, pods, resourceQuotas, services } = refs;
@@ -40,4 +44,30 @@ void t.test('a CRD replaces a broken version while another API group is down', a
   store.delete(services, 'default', 's', { propagationPolicy: 'Foreground' });
   await t.resolves(eventually('foreground deletion works', () => !store.find(services, 'default', 's')));
   await t.resolves(eventually('the quota counts the new version', () => quota().status?.used?.[count] === '0'));
+
+  const isWatched = (): boolean => server.isWatched('/apis/example.com/v2/widgets');
+  await eventually('the new version is watched', isWatched);
+  served.shift();
+  store.delete(resourceQuotas, 'default', 'q', undefined);
+  await t.resolves(eventually('the watches end with the CRD', () => !isWatched()));
+});
+
+void t.test('a storage migration waits while the discovery of its group is down', async (t) => {
+  // to the controller, the migration is too old to wait for a resource that is not served
+  const clock = { ...systemClock, nowMs: () => systemClock.nowMs() + 120_000 };
+  const controllers = ['storage-version-migrator-controller'];
+  const { server, store, create } = await startCluster(t, { controllers, leaderElect: false, clock });
+  let failuresLeft = 1;
+  server.intercept = (_, path) =>
+    path === '/apis/batch/v1' && failuresLeft-- > 0 ? new FakeStatus(503, 'ServiceUnavailable', 'down') : undefined;
+  for (const [name, outcome] of Object.entries({ jobs: 'Succeeded', unknown: 'Failed' })) {
+    create(refs.storageVersionMigrations, {
+      metadata: { name },
+      spec: { resource: { group: 'batch', resource: name } },
+    });
+    const has = (type: string) =>
+      isConditionTrue(store.get(refs.storageVersionMigrations, '', name) as StorageVersionMigration, type);
+    await eventually('the migration ends', () => has('Succeeded') || has('Failed'));
+    t.ok(has(outcome), name);
+  }
 });

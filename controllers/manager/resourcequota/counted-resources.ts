@@ -1,7 +1,8 @@
-import { discoverResources } from '../../../client/discovery.ts';
+import { discoverResources, isGroupIncomplete } from '../../../client/discovery.ts';
 import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
-import type { ControllerContext } from '../controller-context.ts';
+import type { Controller, ControllerContext } from '../controller-context.ts';
+import { periodicController } from '../periodic.ts';
 
 /** the minimum interval between API discoveries while a quota names an unknown resource */
 export const refreshMsMin = 10_000;
@@ -24,6 +25,7 @@ export class CountedResources {
   readonly #context: ControllerContext;
   readonly #deleted: (group: string, resource: string, object: KubeObject) => void;
   readonly #informers = new Map<string, Watched>();
+  readonly #pruner: Controller;
   #known: Promise<ReadonlyMap<string, ResourceRef>> | undefined;
   #askedMs = -Infinity;
   #stopped = false;
@@ -31,6 +33,7 @@ export class CountedResources {
   constructor(context: ControllerContext, deleted: (group: string, resource: string, object: KubeObject) => void) {
     this.#context = context;
     this.#deleted = deleted;
+    this.#pruner = periodicController(context, context.settings.quotaSyncPeriodMs, (signal) => this.#prune(signal));
   }
 
   /**
@@ -47,7 +50,23 @@ export class CountedResources {
 
   async stop(): Promise<void> {
     this.#stopped = true;
+    await this.#pruner.stop();
     await Promise.all([...this.#informers.values()].map(async ({ stop }) => stop?.()));
+  }
+
+  /** Stops our informers of resources that are no longer served, because they would retry forever. */
+  async #prune(signal: AbortSignal): Promise<void> {
+    const own = [...this.#informers].filter(([, { stop }]) => stop);
+    if (own.length === 0) return;
+    const discovery = await discoverResources(this.#context.client, signal);
+    for (const [id, watched] of own) {
+      const isServed = discovery.resources.some(({ resource, group }) => `${resource}.${group}` === id);
+      const isReplaced = this.#informers.get(id) !== watched;
+      if (isServed || isReplaced || isGroupIncomplete(discovery, watched.informer.ref.group)) continue;
+      this.#informers.delete(id);
+      this.#askedMs = -Infinity; // `#known` may still list the resource
+      await watched.stop?.();
+    }
   }
 
   async #watched(group: string, resource: string): Promise<Watched | undefined> {
@@ -73,6 +92,7 @@ export class CountedResources {
       log,
     });
     informer.start();
+    this.#pruner.start();
     return this.#waitedFor(informer, () => informer.stop());
   }
 
