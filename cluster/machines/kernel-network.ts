@@ -72,10 +72,14 @@ export class KernelNetwork {
       if (!tunnels.some((tunnel) => isDeepStrictEqual(tunnel, old)) && this.#tunnels.delete(device))
         await remove(device);
     }
+    const errors: unknown[] = [];
     for (const tunnel of tunnels.filter((each) => !this.#tunnels.has(deviceOf(each)))) {
       await remove(deviceOf(tunnel)); // may be left over from a failed attempt
-      await open(outer, port, tunnel);
-      this.#tunnels.set(deviceOf(tunnel), tunnel);
+      await open(outer, port, tunnel).then(
+        () => this.#tunnels.set(deviceOf(tunnel), tunnel),
+        (error: unknown) => errors.push(error),
+      );
     }
+    if (errors.length > 0) throw errors[0];
   }
 }
