@@ -31,6 +31,7 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
     else service(socket, from, opening);
   };
   let isReady = false;
+  let isNoted = false;
   let lastTrouble = '';
   const warn = (error: unknown): void => {
     if (messageOf(error) !== lastTrouble) log.warn({}, messageOf(error));
@@ -38,11 +39,13 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
   };
   const follow = async (): Promise<void> => {
     await mirror.follow(layout());
-    if (isReady)
-      noteAnswering(
-        initialLayout,
-        link.table.machines.filter((machine) => link.isUp(machine)),
-      );
+    if (!isReady) return;
+    isNoted = false; // stays false if the write fails, as on a full disk
+    noteAnswering(
+      initialLayout,
+      link.table.machines.filter((machine) => link.isUp(machine)),
+    );
+    isNoted = true;
   };
   const link: Link = new Link({
     dataDir,
@@ -74,6 +77,7 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
   };
   const duties = startPeriodicTasks(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
+    'record the reachable machines': () => (isNoted ? undefined : follow()),
     'record that the cluster is serving': () => noteServing(host),
     'fetch images': () => images.follow(),
     'connect the pods': () => pods.follow(),
