@@ -24,6 +24,18 @@ const priorityGraces: Field<readonly PriorityGrace[]> = {
   },
 };
 
+const taintFields: ReadonlySet<string> = new Set(['key', 'value', 'effect', 'timeAdded']);
+
+const taints: Field<readonly Taint[]> = {
+  ...objects<Taint>(),
+  read: (name, value, ignored) => {
+    const entries = objects<Taint>().read(name, value);
+    for (const [i, entry] of entries.entries())
+      for (const key of Object.keys(entry)) if (!taintFields.has(key)) ignored?.push(`${name}[${i}].${key}`);
+    return entries;
+  },
+};
+
 const seconds = 1000;
 const minutes = 60 * seconds;
 
@@ -47,7 +59,7 @@ export const fields = {
   // the node
   containerRuntimeEndpoint: text(),
   nodeStatusUpdateFrequency: duration(10 * seconds),
-  registerWithTaints: objects<Taint>(),
+  registerWithTaints: taints,
   maxPods: whole(110, 0),
   podsPerCore: whole(0, 0),
   podCIDR: text(),

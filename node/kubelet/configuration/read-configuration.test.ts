@@ -114,3 +114,11 @@ void t.test('unusable fields of shutdownGracePeriodByPodPriority count as 0, and
     'shutdownGracePeriodByPodPriority[2].shutdownGracePeriodSeconds',
   ]);
 });
+
+void t.test('unknown fields of registerWithTaints are listed as ignored', async (t) => {
+  const { ignored } = readConfiguration(`${head}registerWithTaints:
+- { key: a, value: b, effect: NoExecute, timeAdded: "2026-01-01T00:00:00Z" }
+- { key: c, vaule: d, effect: NoSchedule }
+`);
+  t.strictSame(ignored, ['registerWithTaints[1].vaule']);
+});
