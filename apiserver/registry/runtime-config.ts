@@ -1,6 +1,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { served } from './registry.ts';
 
+/** As in Kubernetes, `api/legacy` is accepted and has no effect. */
 const groupKeys: ReadonlySet<string> = new Set(['api/all', 'api/ga', 'api/beta', 'api/alpha', 'api/legacy']);
 
 /** Parses `--runtime-config` entries such as `api/beta=true` or `apps/v1`. Error messages match Kubernetes. */
