@@ -1,4 +1,4 @@
-import { discoverResources, isGroupIncomplete } from '../../../client/discovery.ts';
+import { discoverResources, isGroupIncomplete, resourceId } from '../../../client/discovery.ts';
 import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -33,7 +33,7 @@ export class CountedResources {
   constructor(context: ControllerContext, deleted: (group: string, resource: string, object: KubeObject) => void) {
     this.#context = context;
     this.#deleted = deleted;
-    this.#pruner = periodicController(context, context.settings.quotaSyncPeriodMs, (signal) => this.#prune(signal));
+    this.#pruner = periodicController(context, context.settings.discoveryPeriodMs, (signal) => this.#prune(signal));
   }
 
   /**
@@ -54,30 +54,33 @@ export class CountedResources {
     await Promise.all([...this.#informers.values()].map(async ({ stop }) => stop?.()));
   }
 
-  /** Stops our informers of resources that are no longer served, because they would retry forever. */
+  /** Stops our informers of versions that are no longer served. The next `list` looks the resource up again. */
   async #prune(signal: AbortSignal): Promise<void> {
     const own = [...this.#informers].filter(([, { stop }]) => stop);
     if (own.length === 0) return;
     const discovery = await discoverResources(this.#context.client, signal);
     for (const [id, watched] of own) {
-      const isServed = discovery.resources.some(({ resource, group }) => `${resource}.${group}` === id);
-      const isReplaced = this.#informers.get(id) !== watched;
-      if (isServed || isReplaced || isGroupIncomplete(discovery, watched.informer.ref.group)) continue;
+      const { ref } = watched.informer;
+      const isServed = discovery.resources.some((served) => resourceId(served) === resourceId(ref));
+      if (isServed || isGroupIncomplete(discovery, ref.group)) continue;
       this.#informers.delete(id);
-      this.#askedMs = -Infinity; // `#known` may still list the resource
+      this.#known = undefined;
+      this.#askedMs = -Infinity;
       await watched.stop?.();
     }
   }
 
   async #watched(group: string, resource: string): Promise<Watched | undefined> {
     const id = `${resource}.${group}`;
-    const ref = await this.#refOf(id);
     const existing = this.#informers.get(id);
-    if (!ref?.namespaced || this.#stopped || ref.version === existing?.informer.ref.version) return existing;
-    const started = this.#start(ref);
-    this.#informers.set(id, started);
-    started.informer.addHandlers({ deleted: (object) => this.#deleted(group, resource, object) });
-    await existing?.stop?.();
+    if (existing !== undefined) return existing;
+    const ref = await this.#refOf(id);
+    if (ref === undefined || !ref.namespaced || this.#stopped) return undefined;
+    const started = this.#informers.get(id) ?? this.#start(ref);
+    if (!this.#informers.has(id)) {
+      this.#informers.set(id, started);
+      started.informer.addHandlers({ deleted: (object) => this.#deleted(group, resource, object) });
+    }
     return started;
   }
 
@@ -109,9 +112,7 @@ export class CountedResources {
   async #refOf(id: string): Promise<ResourceRef | undefined> {
     const found = (await this.#known?.catch(() => undefined))?.get(id);
     const nowMs = this.#context.clock.monotonicMs();
-    // Look up a known resource again too, because its CRD may stop serving the version that we watch.
-    const ageMsMax = found ? this.#context.settings.discoveryPeriodMs : refreshMsMin;
-    if (nowMs - this.#askedMs < ageMsMax) return found;
+    if (found !== undefined || nowMs - this.#askedMs < refreshMsMin) return found;
     this.#askedMs = nowMs;
     this.#known = discoverResources(this.#context.client).then(
       ({ resources }) => new Map(resources.map((ref) => [`${ref.resource}.${ref.group}`, ref])),
