@@ -8,6 +8,7 @@ import { counted } from '../../base/text/counted.ts';
 import {
   doWork,
   finishWork,
+  unfinishedWork,
   restoredDirOf,
   runningComponents,
   wantedFor,
@@ -84,7 +85,8 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
       'Restore into a new cluster with --data-dir, and let the machines join that cluster',
     );
     refuseRunning(layout);
-    await finishWork(layout, notice);
+    // an interrupted recovery need not be finished, because the restore replaces all its data
+    if (unfinishedWork(layout)?.kind === 'restore') await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
     if (wanted !== undefined) {
       saveState(wanted.config);

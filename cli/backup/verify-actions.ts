@@ -10,7 +10,7 @@ import { UserError } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
-import { everStarted, lostReplicas, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
+import { everStarted, lostReplicas, fenceRefusal, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/state/layout/store-flags.ts';
@@ -29,7 +29,7 @@ interface Target {
 function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, state }: VerifyReport) {
   if (identity === undefined || state === undefined || replicaRoles(layout)[replica.name] === 'joins') return undefined;
   if (removed === true) return 'this member was removed from the cluster';
-  return foreignData(layout, replica, { identity, state });
+  return fenceRefusal(layout, identity) ?? foreignData(layout, replica, { identity, state });
 }
 
 /** Returns what to verify: the replicas that have or had data, or `directory` itself if it holds no cluster. */

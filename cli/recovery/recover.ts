@@ -15,6 +15,7 @@ import { printDryRun } from '../print-dry-run.ts';
 import {
   damageIn,
   everStarted,
+  fenceRefusal,
   keepCopy,
   lostReplicas,
   noteStarted,
@@ -23,6 +24,7 @@ import {
   replicaRoles,
   stateOf,
   stepText,
+  unfinishedWork,
   withRun,
 } from '../../cluster/cluster.ts';
 import { suggestFolder, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
@@ -56,8 +58,11 @@ const unlessRejected = ({ name, found }: Finding, hint = ''): Finding => ({
 /** Reads a replica's data. Like `kuorum up`, it rejects data that belongs to another cluster or member. */
 async function findingOf(layout: Layout, replica: ReplicaPlace): Promise<Finding> {
   const { name, found } = unlessRejected(await finding(replica.name, replica.dir));
-  if (typeof found === 'string' || replicaRoles(layout)[name] === 'joins') return { name, found };
-  return { name, found: foreignData(layout, replica, { identity: found.identity, state: found }) ?? found };
+  if (typeof found === 'string') return { name, found };
+  const { identity } = found;
+  const foreign =
+    replicaRoles(layout)[name] === 'joins' ? undefined : foreignData(layout, replica, { identity, state: found });
+  return { name, found: fenceRefusal(layout, identity) ?? foreign ?? found };
 }
 
 /** Reads one member at a time, so that a failure leaves no temporary copy of another member's store behind. */
@@ -112,6 +117,12 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   print(`${step.replica} is now the only member. Run \`kuorum up\` to start it${others}.`);
 }
 
+async function finishRecovery(dataDir: string, replica: string, isDryRun: boolean): Promise<void> {
+  if (isDryRun) return printDryRun([`finish the interrupted recovery, which keeps only the data of ${replica}`]);
+  // `changeCluster` finishes interrupted work before it calls the function
+  await changeCluster(dataDir, async () => print(`${replica} is now the only member. Run \`kuorum up\` to start it.`));
+}
+
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
   const all = await readEach(dataDirs, (dir) => finding(dir, dir));
   // prefer current members: after an earlier recovery, the log of a rejected member can seem newer than theirs
@@ -136,6 +147,8 @@ export async function recover(dataDirs: readonly string[], yes: boolean, isDryRu
   const [first = ''] = dirs;
   const layout = dirs.length === 1 ? findState(first) : undefined;
   reportLongWaits();
+  const work = layout && unfinishedWork(layout);
+  if (work?.kind === 'recover') return finishRecovery(first, work.replica, isDryRun);
   if (layout !== undefined && isDryRun) return recoverCluster(layout, yes, true);
   if (layout !== undefined) return changeCluster(first, (cluster) => recoverCluster(cluster, yes, false));
   if (dirs.some((dir) => holdsMember(dir))) return recoverMembers(dirs, yes, isDryRun);

@@ -26,6 +26,8 @@ import { serveMetrics } from './monitoring/serve-metrics.ts';
 import { followCutOff } from '../processes/faults/cut-off.ts';
 import { memberPlatformWithFaults } from '../processes/faults/fault-server.ts';
 import { memberFolderFault, refuse } from '../state/folders/refuse-folder.ts';
+import type { Identity } from '../../store/etcd/state-machine/identity.ts';
+import { fenceRefusal } from '../members/recovery-fence.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
 import { renewedPair, servingPair } from '../state/pki/renewed-pair.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
@@ -78,6 +80,7 @@ async function startMember(
     advertiseClientUrls: [replica.clientUrl],
     listenPeerUrls: [replica.peerUrl],
     initialClusterState: replicaRoles(layout)[replica.name] === 'joins' ? ('vacant' as const) : ('new' as const),
+    refusalOf: (identity: Identity) => fenceRefusal(layout, identity),
     maxLearners,
     heartbeatMs: timeouts.heartbeat,
     electionMs: timeouts.election,

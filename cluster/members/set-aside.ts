@@ -24,6 +24,7 @@ export function setAside(dir: string, why: string): string | undefined {
 /** Backs up a member's data before a recovery changes it, so that a failed recovery loses nothing. */
 export function keepCopy(dir: string, say: ReportProgress): void {
   const copy = pathBeside(dir, 'before-recover');
-  copyFolder(dir, copy);
+  copyFolder(dir, `${copy}.partial`);
+  moveFolder(`${copy}.partial`, copy);
   say(`copied ${dir} to ${copy}`);
 }

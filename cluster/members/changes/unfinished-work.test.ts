@@ -5,13 +5,14 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { LevelBackend } from '../../../store/backend/level-backend.ts';
 import type { Identity } from '../../../store/etcd/state-machine/identity.ts';
-import { readSurvivor } from '../../../store/etcd/member/member.ts';
+import { readSurvivor, startEtcdMember } from '../../../store/etcd/member/member.ts';
 import { identityKey, parseJson } from '../../../store/etcd/state-machine/records.ts';
 import { TestCluster } from '../../../store/etcd/testing/test-cluster.ts';
 import { takeSnapshot } from '../../../store/etcd/testing/test-snapshot.ts';
 import { restoreCluster } from '../../../cli/backup/restore-cluster.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { lostReplicas } from '../lost-replicas.ts';
+import { fenceRefusal } from '../recovery-fence.ts';
 import { replicaRoles } from '../replica-roles.ts';
 import { changeCluster } from './cluster-lock.ts';
 import { unfinishedWork } from './unfinished-work.ts';
@@ -87,10 +88,26 @@ void t.test('the next command finishes an interrupted recovery', async (t) => {
   for (const [i, { dir }] of layout.replicas.entries()) cpSync(cluster.optionsOf(i).dataDir, dir, { recursive: true });
   writeFileSync(join(dataDir, 'unfinished.json'), '{"kind":"recover","replica":"replica-2","highestTerm":7}');
   await changeCluster(dataDir, nothing, say);
-  const { memberId, confState } = await readSurvivor(join(dataDir, 'replica-2'), silentLog);
+  const { memberId, confState, identity } = await readSurvivor(join(dataDir, 'replica-2'), silentLog);
   t.strictSame(confState.voters, [memberId]);
   t.strictSame(replicaRoles(layout), { 'replica-1': 'joins', 'replica-3': 'joins' });
   t.equal(readdirSync(dataDir).filter((name) => name.includes('.before-recover-')).length, 2);
+
+  for (const old of [0, 2]) {
+    const starting = startEtcdMember({ ...cluster.optionsOf(old), refusalOf: (ids) => fenceRefusal(layout, ids) });
+    await t.rejects(starting, /permanently removed by `kuorum recover`/, 'a returning disk is refused');
+  }
+  t.equal(fenceRefusal(layout, identity), undefined, 'the survivor may start');
+});
+
+void t.test('an interrupted recovery whose survivor is gone moves no data, and allows a restore', async (t) => {
+  const dataDir = await restored('gone');
+  rmSync(join(dataDir, 'replica-2'), { recursive: true });
+  writeFileSync(join(dataDir, 'unfinished.json'), '{"kind":"recover","replica":"replica-2","highestTerm":7}');
+  await t.rejects(changeCluster(dataDir, nothing, say), /its data is gone.*kuorum restore/);
+  t.ok(existsSync(join(dataDir, 'replica-1')));
+  await restored('gone');
+  t.equal(unfinishedWork(loadState(dataDir)), undefined);
 });
 
 void t.test('a restored replica whose store is gone before its first start counts as lost', async (t) => {

@@ -61,7 +61,7 @@ export const heal: StepKind<{ known: readonly string[] }> = {
 export const addLearner: StepKind<{ replica: string }> = {
   changesMembers: true,
   text: ({ replica }) => `add ${replica} as a learner, and start it`,
-  async perform({ replica }, { layout, starts, options }, report) {
+  async perform({ replica }, { layout, starts, options, say }, report) {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const known = memberOf(await admin.list(), place);
@@ -73,9 +73,9 @@ export const addLearner: StepKind<{ replica: string }> = {
     // this role makes the replica join the existing cluster when it starts, and lets a later `up` resume this step
     setReplicaRole(layout, replica, 'joins');
     if (known === undefined && hasLog(place)) {
-      // the replica has a Raft log but is not a member, so it was removed during an earlier join
+      // the replica has a Raft log but is not a member, so an earlier join or a recovery removed it
       await stopComponents(layout, [replica]);
-      setAside(place.dir, 'removed');
+      say(`${replica} had the data of a removed member; moved it to ${setAside(place.dir, 'removed')}`);
     }
     const { ID, isLearner } = known ?? (await admin.addLearner(place.peerUrl));
     options.detail?.(`${replica} is member ${hexId(ID)}${isLearner ? ', a learner' : ''}`);
@@ -231,7 +231,7 @@ export const forget: StepKind<{ replicas: readonly string[] }> = {
 /** Makes one replica the only member. It takes no lease for this change, because taking one needs a majority. */
 export const continueAlone: StepKind<{ replica: string; highestTerm: number; lost: readonly string[] }> = {
   text: ({ replica, lost }) =>
-    `keep a copy of the data of ${replica}, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,
+    `keep a copy of the data of ${replica}, raise its revision, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,
   perform({ replica, highestTerm }, { layout, say }) {
     keepCopy(replicaNamed(layout, replica).dir, say);
     return doWork(layout, { kind: 'recover', replica, highestTerm }, say);

@@ -66,6 +66,8 @@ export interface EtcdMemberOptions {
   readonly healthyAfterMs?: number;
   /** turns this member's data into a cluster of one; see docs/guides/recovery.md */
   readonly forceNewCluster?: boolean;
+  /** returns why a member with these stored IDs must not start; undefined if it may */
+  readonly refusalOf?: (ids: Pick<Bootstrap, 'memberId' | 'clusterId'>) => string | undefined;
   /** if it has a `ca`, clients must present a certificate */
   readonly clientTls?: TlsSettings;
   readonly peerTls?: TlsFiles;

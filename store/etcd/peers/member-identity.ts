@@ -1,3 +1,4 @@
+import { UserError } from '../../../base/user-error.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { WrongDataDirError } from '../../../raft/runtime/disk/disk-error.ts';
@@ -306,6 +307,8 @@ export async function identifyMember(parts: IdentityParts): Promise<MemberIdenti
     return memberIdentityOf(identity, bootstrap);
   }
   const found = parseJson<Identity>(value);
+  const refusal = options.refusalOf?.(found);
+  if (refusal !== undefined) throw new UserError(refusal);
   if ((await backend.get(removedKey)) !== undefined) throw new MemberRemovedError(found.memberId, options.dataDir);
   return memberIdentityOf(await checkFound(found, bootstrap, parts), bootstrap);
 }
