@@ -153,3 +153,15 @@ void t.test('an update of an invalid list is refused, unless it only reorders a 
     t.strictSame([texts(value, schema, old).length, ruleRunnerOf(schema)?.(value, old).length], [errors, errors]);
   }
 });
+
+void t.test('a valid update passes oneOf and not if it keeps the field that they test', (t) => {
+  const modeIs = (mode: string): SchemaProps => ({ properties: { mode: { enum: [mode] } } });
+  const update = (more: SchemaProps): string[] => {
+    const spec = object({ mode: { type: 'string' }, size: { type: 'integer' } }, more);
+    return texts({ spec: { mode: 'a', size: 2 } }, object({ spec }), { spec: { mode: 'a', size: 1 } });
+  };
+  t.strictSame(update({ oneOf: [modeIs('a'), modeIs('b')] }), [], 'oneOf');
+  t.strictSame(update({ not: modeIs('b') }), [], 'not');
+  t.strictSame(update({ oneOf: [modeIs('b'), { required: ['other'] }] }), [], 'an unchanged invalid field may stay');
+  t.end();
+});

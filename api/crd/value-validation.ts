@@ -247,6 +247,9 @@ function checkField(
   return old === undefined ? checked(value, schema, at) : ratcheted(value, schema, at);
 }
 
+/** Turns off ratcheting, with which an unchanged field matches every schema, even one that it must not match. */
+const withoutOld = (place: Place): Place => ({ ...place, old: undefined });
+
 function checkJunctors(value: unknown, schema: SchemaProps, place: Place, findings: Findings): void {
   const refuse = (what: string): void => findings.add(invalid(rootPathOf(place), '', `${goQuote(place.path)} ${what}`));
   if (schema.anyOf?.length) checkAnyOf(value, schema.anyOf, place, findings, refuse);
@@ -262,7 +265,7 @@ function checkJunctors(value: unknown, schema: SchemaProps, place: Place, findin
       refuse(`must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`);
     }
   }
-  if (schema.not !== undefined && checked(value, schema.not, place).isValid)
+  if (schema.not !== undefined && checked(value, schema.not, withoutOld(place)).isValid)
     refuse('must not validate the schema (not)');
   findings.matches += 2;
 }
@@ -298,6 +301,10 @@ function checkOneOf(
   const valid = results.filter((result) => result.isValid);
   if (valid.length === 1) {
     findings.merge(valid[0] as Findings);
+    return;
+  }
+  if (valid.length > 1 && place.old !== undefined) {
+    checkOneOf(value, schemas, withoutOld(place), findings, refuse);
     return;
   }
   const found = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
