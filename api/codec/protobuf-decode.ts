@@ -178,7 +178,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
     case 'time':
     case 'microTime': {
       const instant = { seconds: number(1), nanos: number(2) };
-      if (instant.seconds === 0 && instant.nanos === 0) return null;
+      if (bytes.length === 0) return null;
       return node.kind === 'time' ? formatTime(instant) : formatMicroTime(instant);
     }
     case 'fieldsV1':

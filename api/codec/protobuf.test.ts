@@ -153,3 +153,9 @@ void t.test('a list has the same bytes whether encoded whole or item by item', (
   );
   t.end();
 });
+
+void t.test('the Unix epoch is decoded as a time, not as an unset field', (t) => {
+  const metadata = { creationTimestamp: '1970-01-01T00:00:00Z' };
+  t.strictSame(decodeObject(encodeObject({ metadata }, configMap))['metadata'], metadata);
+  t.end();
+});
