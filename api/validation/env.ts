@@ -1,13 +1,7 @@
 /** Validates environment variables and their sources. */
 import { invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import {
-  isConfigMapKey,
-  isDns1123Subdomain,
-  isEnvVarName,
-  isQualifiedName,
-  nameIsDnsSubdomain,
-} from '../meta/names.ts';
+import { isConfigMapKey, isEnvVarName, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type {
   EnvFromSource,
@@ -154,7 +148,8 @@ export function validateEnvFrom(sources: EnvFromSource[] | undefined, path: stri
       found++;
       const name = ref.name ?? '';
       errors.push(...requiredText(`${at}.${key}.name`, name));
-      if (name) errors.push(...named(`${at}.${key}.name`, name, isDns1123Subdomain(name)));
+      // Kubernetes checks this name as a prefix, so it may end with a hyphen
+      if (name) errors.push(...named(`${at}.${key}.name`, name, nameIsDnsSubdomain(name, true)));
     }
     if (found === 0) errors.push(invalid(path, '', 'must specify one of: `configMapRef` or `secretRef`'));
     if (found > 1) errors.push(invalid(path, '', 'may not have more than one field specified at a time'));

@@ -10,6 +10,11 @@ const container = (fields: Json): Json => podWith({ containers: [{ name: 'c', im
 void t.test('validation of a new pod reports each invalid field', (t) => {
   const cases: [name: string, object: Json, errors: string[]][] = [
     ['a valid pod', podWith({}), []],
+    [
+      'an envFrom name that ends with a hyphen',
+      container({ envFrom: [{ secretRef: { name: 'app-', optional: true } }] }),
+      [],
+    ],
     ['no image', podWith({ containers: [{ name: 'c' }] }), ['spec.containers[0].image: Required value']],
     [
       'an image name with a leading space',
