@@ -3,7 +3,7 @@ import { resources } from '../schema/resources.ts';
 import { structOf, typeOf } from '../schema/schema.ts';
 import { groupOrder } from './groups.ts';
 import { kinds } from './kinds.generated.ts';
-import { builtInGroups } from './lookup.ts';
+import { builtInGroups, kindOf } from './lookup.ts';
 
 const nameOf = ({ group, version, resource }: (typeof resources)[number]): string => `${resource}.${version}.${group}`;
 
@@ -60,5 +60,28 @@ void t.test('all kind records use the same defaulting function for a shared type
       known.set(home + name, run);
     }
   }
+  t.end();
+});
+
+void t.test('table cells have the same text as in kube-apiserver', (t) => {
+  const cells = (group: string, kind: string, object: object, version = 'v1'): unknown[] =>
+    kindOf({ group, version, kind })?.columns?.cells(object as never, 0) ?? [];
+  const ended = (reason: string, exitCode: number): object => ({ state: { terminated: { reason, exitCode } } });
+  const containerStatuses = [ended('Completed', 0), ended('OOMKilled', 137), ended('Error', 1)];
+  t.equal(cells('', 'Pod', { status: { phase: 'Failed', containerStatuses } })[2], 'OOMKilled');
+  const nodeInfo = { kernelVersion: '6.1', architecture: 'arm64' };
+  t.equal(cells('', 'Node', { status: { nodeInfo } })[8], '6.1 (arm64)');
+  const metadata = { name: 'a', annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } };
+  t.equal(cells('networking.k8s.io', 'IngressClass', { metadata })[0], 'a (default)');
+  const parentRef = { group: 'example.com', resource: 'gateways', name: 'a' };
+  t.equal(cells('networking.k8s.io', 'IPAddress', { spec: { parentRef } })[1], 'gateways.example.com/a');
+  const metrics = [{ type: 'Pods', pods: { target: { averageValue: '5' } } }];
+  t.equal(cells('autoscaling', 'HorizontalPodAutoscaler', { spec: { metrics } }, 'v2')[2], '<unknown>/5');
+  const memory = [{ type: 'Resource', resource: { name: 'memory', targetAverageValue: '1Gi' } }];
+  const annotations = { 'autoscaling.alpha.kubernetes.io/metrics': JSON.stringify(memory) };
+  t.equal(
+    cells('autoscaling', 'HorizontalPodAutoscaler', { metadata: { annotations }, spec: {} })[2],
+    'memory: <unknown>/1Gi',
+  );
   t.end();
 });

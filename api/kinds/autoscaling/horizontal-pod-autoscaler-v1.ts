@@ -1,5 +1,4 @@
 import { autoscalerFromV1, autoscalerToV1 } from '../../autoscaling/conversion.ts';
-import { age, nameOf, none, unknown, unset } from '../../columns/cell-text.ts';
 import type { KubeObject } from '../../meta/kube-object.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { HorizontalPodAutoscaler } from '../../types/autoscaling-v1.ts';
@@ -9,6 +8,7 @@ import {
   validateAutoscalerStatus,
   validateAutoscalerUpdate,
 } from './horizontal-pod-autoscaler-validation.ts';
+import { autoscalerCells } from './horizontal-pod-autoscaler.ts';
 
 /** The same objects as in v2, with older fields. The store keeps them as v2. */
 export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
@@ -34,19 +34,5 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
     toStored: (object) => autoscalerFromV1(object) as unknown as KubeObject,
     fromStored: (object) => autoscalerToV1(object) as unknown as KubeObject,
   },
-  columns: {
-    cells: (object, nowMs) => {
-      const target = object.spec?.targetCPUUtilizationPercentage;
-      const current = object.status?.currentCPUUtilizationPercentage;
-      return [
-        nameOf(object),
-        `${object.spec?.scaleTargetRef?.kind ?? ''}/${object.spec?.scaleTargetRef?.name ?? ''}`,
-        target === undefined ? none : `cpu: ${current === undefined ? unknown : `${current}%`}/${target}%`,
-        object.spec?.minReplicas === undefined ? unset : String(object.spec?.minReplicas),
-        object.spec?.maxReplicas ?? 0,
-        object.status?.currentReplicas ?? 0,
-        age(object, nowMs),
-      ];
-    },
-  },
+  columns: { cells: (object, nowMs) => autoscalerCells(autoscalerFromV1(object), nowMs) },
 });

@@ -1,5 +1,6 @@
 import { cpuShare, utilizationDefault } from '../../autoscaling/conversion.ts';
 import { age, nameOf, none, unknown, unset } from '../../columns/cell-text.ts';
+import type { Cell } from '../../columns/columns.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type {
   HorizontalPodAutoscaler,
@@ -64,14 +65,16 @@ function sidesOf(spec: MetricSpec, status: MetricStatus | undefined): MetricSide
   }
 }
 
-function metricText({ label, target, current }: MetricSides): string {
+function metricText(spec: MetricSpec, status: MetricStatus | undefined): string {
+  const { label, target, current } = sidesOf(spec, status);
   const prefix = label === '' ? '' : `${label}: `;
   if (target?.averageUtilization !== undefined) {
     const now = current?.averageUtilization;
     return `${prefix}${now === undefined ? unknown : `${now}%`}/${target.averageUtilization}%`;
   }
   if (target?.averageValue !== undefined) {
-    return `${prefix}${current?.averageValue ?? unknown}/${target.averageValue}${label === '' ? ' (avg)' : ''}`;
+    const suffix = spec.type === 'Object' || spec.type === 'External' ? ' (avg)' : '';
+    return `${prefix}${current?.averageValue ?? unknown}/${target.averageValue}${suffix}`;
   }
   return `${prefix}${current?.value ?? unknown}/${target?.value ?? '<auto>'}`;
 }
@@ -79,10 +82,20 @@ function metricText({ label, target, current }: MetricSides): string {
 function targets(object: HorizontalPodAutoscaler): string {
   const metrics = object.spec?.metrics ?? [];
   if (metrics.length === 0) return none;
-  const texts = metrics.map((spec, index) => metricText(sidesOf(spec, object.status?.currentMetrics?.[index])));
+  const texts = metrics.map((spec, index) => metricText(spec, object.status?.currentMetrics?.[index]));
   const shown = texts.slice(0, metricsShownMax).join(', ');
   return texts.length > metricsShownMax ? `${shown} + ${texts.length - metricsShownMax} more...` : shown;
 }
+
+export const autoscalerCells = (object: HorizontalPodAutoscaler, nowMs: number): Cell[] => [
+  nameOf(object),
+  `${object.spec?.scaleTargetRef?.kind ?? ''}/${object.spec?.scaleTargetRef?.name ?? ''}`,
+  targets(object),
+  object.spec?.minReplicas === undefined ? unset : String(object.spec?.minReplicas),
+  object.spec?.maxReplicas ?? 0,
+  object.status?.currentReplicas ?? 0,
+  age(object, nowMs),
+];
 
 export const horizontalPodAutoscaler = kind<HorizontalPodAutoscaler>({
   group: 'autoscaling',
@@ -98,15 +111,5 @@ export const horizontalPodAutoscaler = kind<HorizontalPodAutoscaler>({
     // kube-apiserver writes null if there are no metrics
     object.status = { desiredReplicas: 0, currentMetrics: null as unknown as MetricStatus[] };
   },
-  columns: {
-    cells: (object, nowMs) => [
-      nameOf(object),
-      `${object.spec?.scaleTargetRef?.kind ?? ''}/${object.spec?.scaleTargetRef?.name ?? ''}`,
-      targets(object),
-      object.spec?.minReplicas === undefined ? unset : String(object.spec?.minReplicas),
-      object.spec?.maxReplicas ?? 0,
-      object.status?.currentReplicas ?? 0,
-      age(object, nowMs),
-    ],
-  },
+  columns: { cells: autoscalerCells },
 });

@@ -122,7 +122,7 @@ export const node = kind<Node>({
         address(node, 'InternalIP'),
         address(node, 'ExternalIP'),
         info?.osImage || unknown,
-        info?.kernelVersion || unknown,
+        (info?.kernelVersion || unknown) + (info?.architecture ? ` (${info.architecture})` : ''),
         info?.containerRuntimeVersion || unknown,
       ];
     },

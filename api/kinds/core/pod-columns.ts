@@ -64,6 +64,7 @@ function tallyInit(pod: Pod, reason: string): { all: Tally; sidecars: Tally; blo
 
 function tallyContainers(pod: Pod, tally: Tally): void {
   let running = false;
+  let failure: string | undefined;
   for (const status of [...(pod.status?.containerStatuses ?? [])].reverse()) {
     countRestarts(tally, status);
     const { waiting, terminated } = status.state ?? {};
@@ -73,9 +74,12 @@ function tallyContainers(pod: Pod, tally: Tally): void {
       running = true;
       tally.ready++;
     }
+    if (terminated?.exitCode) failure = terminatedReason(terminated);
   }
-  // If one container has completed but others are running, the pod is still running.
-  if (tally.reason === 'Completed' && running) tally.reason = isConditionTrue(pod, 'Ready') ? 'Running' : 'NotReady';
+  if (tally.reason !== 'Completed') return;
+  // A completed container must not hide others that still run or have failed.
+  if (running) tally.reason = isConditionTrue(pod, 'Ready') ? 'Running' : (failure ?? 'NotReady');
+  else if (failure !== undefined) tally.reason = failure;
 }
 
 function tallyPod(pod: Pod): Tally {

@@ -60,8 +60,9 @@ export const ingressClass = kind<IngressClass>({
     cells: (object, nowMs) => {
       const parameters = object.spec?.parameters;
       const kind = parameters?.apiGroup ? `${parameters.kind}.${parameters.apiGroup}` : parameters?.kind;
+      const isDefault = object.metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true';
       return [
-        nameOf(object),
+        isDefault ? `${nameOf(object)} (default)` : nameOf(object),
         object.spec?.controller ?? '',
         parameters === undefined ? none : `${kind ?? ''}/${parameters.name}`,
         age(object, nowMs),

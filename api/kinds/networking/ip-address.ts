@@ -44,7 +44,8 @@ export const ipAddress = kind<IPAddress>({
   columns: {
     cells: (object, nowMs) => {
       const parent = object.spec?.parentRef;
-      const parts = [parent?.group, parent?.resource, parent?.namespace, parent?.name].filter((part) => part);
+      const resource = parent?.group ? `${parent.resource}.${parent.group}` : parent?.resource;
+      const parts = [resource?.toLowerCase(), parent?.namespace, parent?.name].filter((part) => part);
       return [nameOf(object), parts.length === 0 ? none : parts.join('/'), age(object, nowMs)];
     },
     texts: {
