@@ -114,12 +114,10 @@ export function checkManagedFields(entries: readonly ManagedFieldsEntry[] | unde
   readManaged(entries, []);
 }
 
-const secondsOf = (time: string | undefined): string => time ?? '';
-
 function inOrder(a: ManagedFieldsEntry, b: ManagedFieldsEntry): number {
   return (
     compareText(a.operation ?? '', b.operation ?? '') ||
-    compareText(secondsOf(a.time), secondsOf(b.time)) ||
+    compareText(a.time ?? '', b.time ?? '') ||
     compareText(a.manager ?? '', b.manager ?? '') ||
     compareText(a.apiVersion ?? '', b.apiVersion ?? '') ||
     compareText(a.subresource ?? '', b.subresource ?? '')

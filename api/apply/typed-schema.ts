@@ -1,7 +1,7 @@
 /**
  * Tells server-side apply how to merge a type: which objects merge field by field, which lists merge item by item, and
  * which values are replaced whole. It is built from the type table for built-in kinds (table-schema.ts), and from the
- * structural schema for custom resources (openapi-schema.ts). Objects without a schema use `deducedSchema`.
+ * structural schema for custom resources (typed-custom.ts). Objects without a schema use `deducedSchema`.
  */
 export interface TypedSchema {
   /** If several of `scalar`, `list` and `map` are set, the value's type selects one. */

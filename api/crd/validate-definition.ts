@@ -55,11 +55,11 @@ export function validateDefinition(written: Definition): FieldError[] {
 export function validateDefinitionUpdate(written: Definition, old: Definition): FieldError[] {
   const definition = withVersions(written);
   const { spec } = definition;
-  const isFixed = isTrue(old, 'Established');
+  const isEstablished = isTrue(old, 'Established');
   return [
     ...validateSpec(definition, old),
-    ...(isFixed ? validateImmutable(spec.scope, old.spec.scope, 'spec.scope') : []),
-    ...(isFixed ? validateImmutable(spec.names.kind, old.spec.names.kind, 'spec.names.kind') : []),
+    ...(isEstablished ? validateImmutable(spec.scope, old.spec.scope, 'spec.scope') : []),
+    ...(isEstablished ? validateImmutable(spec.names.kind, old.spec.names.kind, 'spec.names.kind') : []),
     ...validateImmutable(spec.group, old.spec.group, 'spec.group'),
     ...validateImmutable(spec.names.plural, old.spec.names.plural, 'spec.names.plural'),
     ...validateStatus(definition),

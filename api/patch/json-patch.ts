@@ -26,7 +26,7 @@ const isInside = (path: string, outer: string): boolean => path !== outer && pat
  * Resolves negative list indexes, which Kubernetes supports: `/spec/containers/-1` is the last item, and
  * adding there appends. In a list of three items, `/list/-1` becomes `/list/2`, or `/list/3` for an `add` operation.
  */
-function countedFromStart(document: unknown, pointer: string, adds: boolean): string {
+function resolveNegativeIndexes(document: unknown, pointer: string, adds: boolean): string {
   if (!fromEnd.test(pointer)) return pointer;
   const parts = pointer.split('/');
   let value = document;
@@ -60,7 +60,7 @@ function isAbsentMember(document: unknown, pointer: string): boolean {
 function withResolvedPath(document: unknown, operation: Operation): Operation {
   const own = clone(operation);
   if (!isObject(own) || typeof own.path !== 'string') return own;
-  own.path = countedFromStart(document, own.path, own.op === 'add');
+  own.path = resolveNegativeIndexes(document, own.path, own.op === 'add');
   return own.op === 'replace' && isAbsentMember(document, own.path) ? { ...own, op: 'add' } : own;
 }
 
@@ -100,7 +100,7 @@ export function applyJsonPatch(
     try {
       // convert `copy` and `move` to `add`, because the library clones the whole document to validate them
       if ((operation.op === 'copy' || operation.op === 'move') && typeof operation.from === 'string') {
-        const from = countedFromStart(result, operation.from, false);
+        const from = resolveNegativeIndexes(result, operation.from, false);
         const value: unknown = jsonpatch.getValueByPointer(result, from);
         if (operation.op === 'copy') copied += JSON.stringify(value ?? null).length;
         else if (isInside(operation.path, from)) throw new RangeError('cannot move a value into itself');

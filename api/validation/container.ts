@@ -158,7 +158,7 @@ function validateCommon(container: Container, context: PodContext, path: string)
 
 function validateResizePolicy(container: Container, context: PodContext, path: string): FieldError[] {
   const seen = new Set<string>();
-  return each(container.resizePolicy, path, (policy, at) => {
+  return each(container.resizePolicy, path, (policy) => {
     const errors: FieldError[] = [];
     if (seen.has(policy.resourceName)) errors.push(duplicate(path, policy.resourceName));
     seen.add(policy.resourceName);
@@ -167,7 +167,6 @@ function validateResizePolicy(container: Container, context: PodContext, path: s
     if (context.spec.restartPolicy === 'Never' && policy.restartPolicy === 'RestartContainer') {
       errors.push(invalid(path, policy.restartPolicy, "must be 'NotRequired' when `restartPolicy` is 'Never'"));
     }
-    void at;
     return errors;
   });
 }

@@ -16,10 +16,10 @@ interface Change {
   readonly status: JobStatus;
   readonly before: JobStatus;
   /** true if any of these conditions became True or stopped being True */
-  readonly turned: (...conditions: string[]) => boolean;
+  readonly flipped: (...conditions: string[]) => boolean;
   /** true if the update changes any of these status fields */
   readonly wrote: (...keys: (keyof JobStatus)[]) => boolean;
-  readonly finishedNow: boolean;
+  readonly finishedChanged: boolean;
 }
 
 function changeOf(job: Job, old: Job): Change {
@@ -30,9 +30,9 @@ function changeOf(job: Job, old: Job): Change {
     old,
     status,
     before,
-    turned: (...conditions) => conditions.some((type) => isConditionTrue(job, type) !== isConditionTrue(old, type)),
+    flipped: (...conditions) => conditions.some((type) => isConditionTrue(job, type) !== isConditionTrue(old, type)),
     wrote: (...keys) => keys.some((key) => !semanticEqual(status[key], before[key])),
-    finishedNow: isFinished(job) !== isFinished(old),
+    finishedChanged: isFinished(job) !== isFinished(old),
   };
 }
 
@@ -52,11 +52,11 @@ function validateCounts(status: JobStatus): FieldError[] {
   return errors;
 }
 
-function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
+function validateTimes({ job, status, flipped, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   const { startTime, completionTime } = status;
   const complete = isConditionTrue(job, 'Complete');
-  if (turned('Complete') || wrote('completionTime')) {
+  if (flipped('Complete') || wrote('completionTime')) {
     if (completionTime && !complete) {
       const why = 'cannot set completionTime when there is no Complete=True condition';
       errors.push(invalid(at('completionTime'), completionTime, why));
@@ -72,29 +72,29 @@ function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
   return errors;
 }
 
-function validateExclusiveConditions({ job, turned }: Change): FieldError[] {
+function validateExclusiveConditions({ job, flipped }: Change): FieldError[] {
   const errors: FieldError[] = [];
   const complete = isConditionTrue(job, 'Complete');
-  if (turned('Complete', 'Failed') && complete && isConditionTrue(job, 'Failed')) {
+  if (flipped('Complete', 'Failed') && complete && isConditionTrue(job, 'Failed')) {
     errors.push(wrongConditions('cannot set Complete=True and Failed=true conditions'));
   }
-  if (turned('Complete', 'FailureTarget') && complete && isConditionTrue(job, 'FailureTarget')) {
+  if (flipped('Complete', 'FailureTarget') && complete && isConditionTrue(job, 'FailureTarget')) {
     errors.push(wrongConditions('cannot set Complete=True and FailureTarget=true conditions'));
   }
   return errors;
 }
 
-function validateInterimConditions({ job, turned, wrote }: Change): FieldError[] {
+function validateInterimConditions({ job, flipped, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   if (
-    (turned('Failed') || wrote('failedIndexes')) &&
+    (flipped('Failed') || wrote('failedIndexes')) &&
     isConditionTrue(job, 'Failed') &&
     !isConditionTrue(job, 'FailureTarget')
   ) {
     errors.push(wrongConditions('cannot set Failed=True condition without the FailureTarget=true condition'));
   }
   if (
-    turned('Complete', 'SuccessCriteriaMet') &&
+    flipped('Complete', 'SuccessCriteriaMet') &&
     isConditionTrue(job, 'Complete') &&
     !isConditionTrue(job, 'SuccessCriteriaMet')
   ) {
@@ -103,19 +103,19 @@ function validateInterimConditions({ job, turned, wrote }: Change): FieldError[]
   return errors;
 }
 
-function validateFinished({ job, status, finishedNow, wrote }: Change): FieldError[] {
+function validateFinished({ job, status, finishedChanged, wrote }: Change): FieldError[] {
   if (!isFinished(job)) return [];
   const errors: FieldError[] = [];
-  if ((finishedNow || wrote('active')) && (status.active ?? 0) > 0) {
+  if ((finishedChanged || wrote('active')) && (status.active ?? 0) > 0) {
     errors.push(invalid(at('active'), status.active, 'active>0 is invalid for finished job'));
   }
   const nothingToDo = job.spec?.suspend === true && job.spec.completions === 0;
-  if ((finishedNow || wrote('startTime')) && !nothingToDo && !status.startTime) {
+  if ((finishedChanged || wrote('startTime')) && !nothingToDo && !status.startTime) {
     errors.push(required(at('startTime'), 'startTime is required for finished job'));
   }
   const uncounted = status.uncountedTerminatedPods;
   const some = (uncounted?.failed?.length ?? 0) + (uncounted?.succeeded?.length ?? 0) > 0;
-  if ((finishedNow || wrote('uncountedTerminatedPods')) && some) {
+  if ((finishedChanged || wrote('uncountedTerminatedPods')) && some) {
     errors.push(invalid(at('uncountedTerminatedPods'), uncounted, 'must be empty for finished job'));
   }
   return errors;
@@ -152,10 +152,10 @@ function validateIndexes({ job, status, wrote }: Change): FieldError[] {
   return errors;
 }
 
-function validatePods({ job, status, finishedNow, wrote }: Change): FieldError[] {
+function validatePods({ job, status, finishedChanged, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   const { terminating = 0, ready, active = 0 } = status;
-  if ((finishedNow || wrote('terminating')) && terminating > 0 && isFinished(job)) {
+  if ((finishedChanged || wrote('terminating')) && terminating > 0 && isFinished(job)) {
     errors.push(invalid(at('terminating'), terminating, 'terminating>0 is invalid for finished job'));
   }
   if (ready !== undefined && wrote('ready', 'active') && ready > active) {

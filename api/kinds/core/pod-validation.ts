@@ -116,7 +116,7 @@ function onlyAdds(now: NodeSelectorTerm | undefined, before: NodeSelectorTerm): 
   });
 }
 
-/** While scheduling gates hold a pod back, an update may narrow its choice of nodes. */
+/** While a pod has scheduling gates, an update may narrow its choice of nodes. */
 function validateNarrowing(spec: PodSpec, old: PodSpec): FieldError[] {
   const errors: FieldError[] = [];
   const selector = old.nodeSelector ?? {};

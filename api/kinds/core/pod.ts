@@ -34,7 +34,7 @@ function graceSecondsOf(pod: Pod, requested: number | undefined): number {
 }
 
 /** Copies AppArmor profiles from annotations to the containers that have no `appArmorProfile`. */
-function settleAppArmor({ spec, metadata }: Pod, { warn }: WriteContext): void {
+function copyAppArmorAnnotations({ spec, metadata }: Pod, { warn }: WriteContext): void {
   if (spec === undefined || metadata?.annotations === undefined || spec.os?.name === 'windows') return;
   for (const container of allContainers({ spec })) {
     const key = appArmorAnnotation + container.name;
@@ -73,7 +73,7 @@ function mergeLabelKeys({ spec, metadata }: Pod): void {
 }
 
 /** Returns a pod's initial status, with the SchedulingGated reason if the pod has scheduling gates. */
-function firstStatus(pod: Pod, nowMs: number): PodStatus {
+function initialStatus(pod: Pod, nowMs: number): PodStatus {
   const status: PodStatus = { phase: 'Pending', qosClass: qosClassOf(pod) };
   if (!pod.spec?.schedulingGates?.length) return status;
   const message = 'Scheduling is blocked due to non-empty scheduling gates';
@@ -116,10 +116,10 @@ export const pod = kind<Pod>({
   partDefaults: podPartDefaults,
   prepareForCreate(object, context) {
     mergeLabelKeys(object);
-    settleAppArmor(object, context);
+    copyAppArmorAnnotations(object, context);
     const fixed = context.features.has('PodLevelResourcesFixDefaulting');
     if (object.spec !== undefined) defaultPodLevelResources(object.spec, fixed);
-    object.status = firstStatus(object, context.nowMs);
+    object.status = initialStatus(object, context.nowMs);
   },
   prepareForUpdate(object, old, { features }) {
     object.status = old.status;
