@@ -12,7 +12,7 @@ const target = { kind: 'Service', name: 'web' };
 const samples = {
   metrics: [{ type: 'Object', object: { target, metricName: 'hits', targetValue: '5' } }],
   'current-metrics': [{ type: 'Object', object: { target, metricName: 'hits', currentValue: '4' } }],
-  conditions: [{ type: 'AbleToScale', status: 'True', lastTransitionTime: null }],
+  conditions: [{ type: 'AbleToScale', status: 'True', lastTransitionTime: null, observedGeneration: 2 }],
   behavior: { ScaleUp: { SelectPolicy: 'Max', Policies: [{ Type: 'Pods', Value: 4, PeriodSeconds: 15 }] } },
 };
 
@@ -42,5 +42,13 @@ void t.test('an annotation of any shape converts to a well-typed object, and bac
     }
   }
   t.strictSame(failures.slice(0, 5), []);
+  t.end();
+});
+
+void t.test('the behavior annotation may use the field names of v2', (t) => {
+  const behavior = {
+    scaleDown: { stabilizationWindowSeconds: 60, policies: [{ type: 'Pods', value: 1, periodSeconds: 15 }] },
+  };
+  t.strictSame(autoscalerFromV1(withAnnotation('behavior', JSON.stringify(behavior))).spec?.behavior, behavior);
   t.end();
 });

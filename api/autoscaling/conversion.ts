@@ -52,29 +52,6 @@ const goRules = (rules: V2.HPAScalingRules | undefined): unknown =>
         Tolerance: rules.tolerance ?? null,
       };
 
-interface GoRules {
-  readonly StabilizationWindowSeconds?: number | null;
-  readonly SelectPolicy?: string | null;
-  readonly Policies?: readonly { Type: string; Value: number; PeriodSeconds: number }[] | null;
-  readonly Tolerance?: string | null;
-}
-
-function rulesOfGo(rules: GoRules): V2.HPAScalingRules {
-  const { StabilizationWindowSeconds: seconds, SelectPolicy: select, Policies: policies, Tolerance: tolerance } = rules;
-  return {
-    ...(seconds !== null && seconds !== undefined && { stabilizationWindowSeconds: seconds }),
-    ...(select && { selectPolicy: select }),
-    ...(policies && {
-      policies: policies.map(({ Type, Value, PeriodSeconds }) => ({
-        type: Type,
-        value: Value,
-        periodSeconds: PeriodSeconds,
-      })),
-    }),
-    ...(tolerance && { tolerance }),
-  };
-}
-
 const decodeAs = (type: string, value: unknown): object =>
   decodeStruct(value, structOf(`io.k8s.api.autoscaling.${type}`)).object;
 
@@ -87,15 +64,18 @@ function readAnnotation<T>(text: string | undefined, convert: (json: never) => T
   }
 }
 
-function behaviorOfGo({
-  ScaleUp,
-  ScaleDown,
-}: Record<string, GoRules | null>): V2.HorizontalPodAutoscalerBehavior | undefined {
-  if (!ScaleUp && !ScaleDown) return undefined;
-  return decodeAs('v2.HorizontalPodAutoscalerBehavior', {
-    scaleUp: ScaleUp && rulesOfGo(ScaleUp),
-    scaleDown: ScaleDown && rulesOfGo(ScaleDown),
-  });
+/** Go ignores the case of JSON keys, so the annotation may have `ScaleUp` or `scaleUp`. */
+function withCamelCaseKeys(json: unknown): unknown {
+  if (Array.isArray(json)) return json.map(withCamelCaseKeys);
+  if (typeof json !== 'object' || json === null) return json;
+  return Object.fromEntries(
+    Object.entries(json).map(([key, value]) => [key.charAt(0).toLowerCase() + key.slice(1), withCamelCaseKeys(value)]),
+  );
+}
+
+function behaviorOfGo(json: unknown): V2.HorizontalPodAutoscalerBehavior | undefined {
+  const behavior = decodeAs('v2.HorizontalPodAutoscalerBehavior', withCamelCaseKeys(json));
+  return Object.keys(behavior).length === 0 ? undefined : behavior;
 }
 
 const listOf = (type: string, text: string | undefined): object[] | undefined =>
@@ -107,6 +87,7 @@ const condition = (it: V2.HorizontalPodAutoscalerCondition): object => ({
   lastTransitionTime: it.lastTransitionTime ?? null,
   ...(it.reason && { reason: it.reason }),
   ...(it.message && { message: it.message }),
+  ...(it.observedGeneration !== undefined && { observedGeneration: it.observedGeneration }),
 });
 
 function annotationsOf({ spec, status }: V2.HorizontalPodAutoscaler): Record<string, string> {
