@@ -179,3 +179,9 @@ void t.test('an update refuses the same invalid values as a create, unless they 
   }
   t.end();
 });
+
+void t.test('a Lease accepts a finalizer without a domain', (t) => {
+  const lease = gvkOf('Lease', 'coordination.k8s.io');
+  t.strictSame(errorsOfNew(lease, completeObject(lease, {}, { ...meta, finalizers: ['cleanup'] })), []);
+  t.end();
+});

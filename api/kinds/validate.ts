@@ -15,7 +15,7 @@ function recordOf(gvk: GroupVersionKind): Kind {
 
 /** These API groups accept finalizer names without a domain prefix, as custom resources do. */
 const withAnyFinalizers = new Set(
-  ['admissionregistration', 'apiextensions', 'apiregistration', 'node'].map((name) => `${name}.k8s.io`),
+  ['admissionregistration', 'apiextensions', 'apiregistration', 'coordination', 'node'].map((name) => `${name}.k8s.io`),
 ).add('policy');
 
 function validateNewFinalizers({ group }: GroupVersionKind, { metadata }: KubeObject, old?: KubeObject): FieldError[] {
