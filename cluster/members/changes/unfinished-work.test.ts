@@ -16,6 +16,7 @@ import { fenceRefusal } from '../recovery-fence.ts';
 import { replicaRoles } from '../replica-roles.ts';
 import { changeCluster } from './cluster-lock.ts';
 import { unfinishedWork } from './unfinished-work.ts';
+import { isOfCluster } from '../../state/layout/layout.ts';
 import { loadState, saveState } from '../../state/layout/state.ts';
 
 t.setTimeout(300_000); // only to catch a hang; busy machines are slow
@@ -98,6 +99,11 @@ void t.test('the next command finishes an interrupted recovery', async (t) => {
     await t.rejects(starting, /permanently removed by `kuorum recover`/, 'a returning disk is refused');
   }
   t.equal(fenceRefusal(layout, identity), undefined, 'the survivor may start');
+  t.strictSame(
+    readdirSync(dataDir).filter((name) => !isOfCluster(name)),
+    [],
+    '`kuorum reset` knows all files',
+  );
 });
 
 void t.test('an interrupted recovery whose survivor is gone moves no data, and allows a restore', async (t) => {
