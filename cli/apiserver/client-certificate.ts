@@ -1,7 +1,7 @@
 import { createSecureContext } from 'node:tls';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { checkPair, type KeyPair } from '../../base/crypto/key-pair.ts';
-import { stampOf } from '../../base/files/file-stamp.ts';
+import { lastValidContent } from '../../base/files/last-valid-content.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
@@ -23,29 +23,15 @@ export function clientCertificate(
   if (certPath === undefined && keyPath === undefined) return undefined;
   const both = `--${flags.cert} and --${flags.key}`;
   if (certPath === undefined || keyPath === undefined) throw new UserError(`${both} must be set together`);
-  const read = (): ClientPem => {
+  const read = (isReload: boolean): ClientPem => {
     const cert = readPemOf('certificate', flags.cert, certPath);
     const key = readPemOf('private key', flags.key, keyPath);
     withErrorPrefix(both, () => checkPair(cert, key));
+    if (isReload) createSecureContext({ ca, cert, key }); // only TLS checks the whole chain
     return { ca, cert, key };
   };
-  let stamp = stampOf([certPath, keyPath]);
-  let refusedStamp: string | undefined;
-  let known = read();
-  const current = (): ClientPem => {
-    const now = stampOf([certPath, keyPath]);
-    if (now === stamp) return known;
-    try {
-      const renewed = read();
-      createSecureContext(renewed); // only TLS checks the whole chain
-      known = renewed;
-      stamp = now;
-    } catch (error) {
-      if (now !== refusedStamp)
-        log.error({ error: messageOf(error) }, 'the changed client certificate is invalid; keeping the previous one');
-      refusedStamp = now;
-    }
-    return known;
-  };
-  return { ...known, current };
+  const current = lastValidContent([certPath, keyPath], read, (error) =>
+    log.error({ error: messageOf(error) }, 'the changed client certificate is invalid; keeping the previous one'),
+  );
+  return { ...current(), current };
 }

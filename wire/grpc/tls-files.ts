@@ -1,6 +1,6 @@
 import { type KeyPair, type PairPaths, checkPair, readPairFiles } from '../../base/crypto/key-pair.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
-import { stampOf } from '../../base/files/file-stamp.ts';
+import { lastValidContent } from '../../base/files/last-valid-content.ts';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
@@ -68,7 +68,7 @@ export async function tlsFromFiles(
   const { cert, key, ca, client, crl } = paths;
   const files = [cert, key, ca, client?.cert, client?.key, crl].filter((path) => path !== undefined);
   const lists = crl === undefined ? undefined : await import('./crl.ts');
-  const load = (isReload = false): Loaded => {
+  const load = (isReload: boolean): Loaded => {
     const pem: TlsPem = {
       ...readPair(paths),
       ca: ca === undefined ? undefined : readCa(ca),
@@ -88,27 +88,11 @@ export async function tlsFromFiles(
     }
     return { pem, revoked };
   };
-  let stamp = stampOf(files);
-  let loaded = load();
-  let refusedStamp: string | undefined;
-  const refresh = (): Loaded => {
-    const now = stampOf(files);
-    if (now === stamp) return loaded;
-    try {
-      loaded = load(true);
-      stamp = now; // after a failure we try again, because a chmod does not change the stamp
-    } catch (error) {
-      if (now !== refusedStamp)
-        log.error(
-          { files, error: messageOf(error) },
-          'the changed certificates are invalid; keeping the previous ones',
-        );
-      refusedStamp = now;
-    }
-    return loaded;
-  };
+  const refresh = lastValidContent(files, load, (error) =>
+    log.error({ files, error: messageOf(error) }, 'the changed certificates are invalid; keeping the previous ones'),
+  );
   return {
-    ...loaded.pem,
+    ...refresh().pem,
     current: () => refresh().pem,
     refuses(certificate) {
       const { revoked } = refresh();

@@ -1,8 +1,8 @@
 import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { coversNames } from '../../../base/crypto/covers-names.ts';
 import { throwIfFault } from '../../../base/system/finding.ts';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
@@ -112,9 +112,7 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
   const { fromMs: from, toMs: to } = validityOf(certificate);
   const life = Math.min(to - from, days * dayMs);
   const left = to - machineTimeMs(systemClock);
-  const missing = (subject.names ?? []).some((name) =>
-    isIP(name) ? certificate.checkIP(name) === undefined : certificate.checkHost(name) === undefined,
-  );
+  const missing = !coversNames(certificate, subject.names);
   return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
 }
 

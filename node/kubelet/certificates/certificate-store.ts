@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
-import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
@@ -53,12 +52,6 @@ export interface Lifetime {
 export function lifetimeOf({ cert }: CertificatePair): Lifetime {
   const { validFrom, validTo } = new X509Certificate(cert);
   return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) };
-}
-
-/** True if the certificate is valid for all these host names and addresses. */
-export function hasNames({ cert }: CertificatePair, names: readonly string[] = []): boolean {
-  const parsed = new X509Certificate(cert);
-  return names.every((name) => (isIP(name) ? parsed.checkIP(name) : parsed.checkHost(name)) !== undefined);
 }
 
 const renewedAfterMin = 0.7;

@@ -1,9 +1,11 @@
+import { X509Certificate } from 'node:crypto';
 import { machineTimeMs, sleep, sleepOrAdvance } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { coversNames } from '../../../base/crypto/covers-names.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { hasNames, lifetimeOf, renewalMs } from './certificate-store.ts';
+import { lifetimeOf, renewalMs } from './certificate-store.ts';
 import type { CertificateStore } from './certificate-store.ts';
 import { requestCertificate } from './request-certificate.ts';
 import type { CertificateNeed, CertificatePair } from './request-certificate.ts';
@@ -40,7 +42,10 @@ export class RotatingCertificate {
   static async open(options: RotatingCertificateOptions): Promise<RotatingCertificate> {
     const known = [await options.store.read(), options.initial];
     const valid = known.find(
-      (pair) => pair && lifetimeOf(pair).untilMs > machineTimeMs(options.clock) && hasNames(pair, options.need.names),
+      (pair) =>
+        pair &&
+        lifetimeOf(pair).untilMs > machineTimeMs(options.clock) &&
+        coversNames(new X509Certificate(pair.cert), options.need.names),
     );
     return new RotatingCertificate(options, valid);
   }
