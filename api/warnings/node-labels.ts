@@ -1,20 +1,27 @@
 import type { NodeSelectorTerm } from '../types/core-v1.ts';
 import { isLabelValue } from '../meta/names.ts';
 
+/** The GA label that replaces each beta label, and the version of Kubernetes that deprecated the beta label. */
+export const betaNodeLabels: ReadonlyMap<string, { readonly stable: string; readonly since: string }> = new Map([
+  ['beta.kubernetes.io/arch', { stable: 'kubernetes.io/arch', since: 'v1.14' }],
+  ['beta.kubernetes.io/os', { stable: 'kubernetes.io/os', since: 'v1.14' }],
+  ['failure-domain.beta.kubernetes.io/region', { stable: 'topology.kubernetes.io/region', since: 'v1.17' }],
+  ['failure-domain.beta.kubernetes.io/zone', { stable: 'topology.kubernetes.io/zone', since: 'v1.17' }],
+  ['beta.kubernetes.io/instance-type', { stable: 'node.kubernetes.io/instance-type', since: 'v1.17' }],
+]);
+
 const deprecated: Readonly<Record<string, string>> = {
-  'beta.kubernetes.io/arch': 'deprecated since v1.14; use "kubernetes.io/arch" instead',
-  'beta.kubernetes.io/os': 'deprecated since v1.14; use "kubernetes.io/os" instead',
-  'failure-domain.beta.kubernetes.io/region': 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
-  'failure-domain.beta.kubernetes.io/zone': 'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
-  'beta.kubernetes.io/instance-type': 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
   'app.kubernetes.io/created-by': 'deprecated since v1.9',
   'scheduler.alpha.kubernetes.io/preferAvoidPods': 'deprecated since v1.22; use Taints and Tolerations instead',
   'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
 };
 
 /** Returns the warning for a deprecated label; undefined for other labels. */
-export const nodeLabelWarning = (label: string): string | undefined =>
-  Object.hasOwn(deprecated, label) ? deprecated[label] : undefined;
+export function nodeLabelWarning(label: string): string | undefined {
+  const beta = betaNodeLabels.get(label);
+  if (beta !== undefined) return `deprecated since ${beta.since}; use "${beta.stable}" instead`;
+  return Object.hasOwn(deprecated, label) ? deprecated[label] : undefined;
+}
 
 /** With `checkValues`, also warns about invalid label values. Set it for terms whose values are not validated. */
 export function nodeSelectorTermWarnings(term: NodeSelectorTerm, path: string, checkValues: boolean): string[] {

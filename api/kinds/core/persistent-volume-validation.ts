@@ -1,4 +1,5 @@
 import { isObject } from '../../../base/json-object.ts';
+import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -9,6 +10,7 @@ import { validateAccessModes, volumeModes } from '../../validation/claim-spec.ts
 import { named, noBacksteps, oneOfIfSet, requiredText } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import * as sources from '../../validation/volume-sources.ts';
+import { betaNodeLabels } from '../../warnings/node-labels.ts';
 
 const reclaimPolicies = ['Delete', 'Recycle', 'Retain'];
 const mountOptions = 'volume.beta.kubernetes.io/mount-options';
@@ -166,6 +168,18 @@ function sourceOf(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Record
   return source;
 }
 
+/** True if the node affinity is unchanged, apart from beta labels that were replaced with their GA labels. */
+function keepsAffinity({ nodeAffinity }: PersistentVolumeSpec, old: PersistentVolumeSpec): boolean {
+  const expected = clone(old.nodeAffinity);
+  for (const [i, term] of (expected?.required?.nodeSelectorTerms ?? []).entries()) {
+    for (const [j, requirement] of (term.matchExpressions ?? []).entries()) {
+      const key = nodeAffinity?.required?.nodeSelectorTerms?.[i]?.matchExpressions?.[j]?.key;
+      if (key && key === betaNodeLabels.get(requirement.key)?.stable) requirement.key = key;
+    }
+  }
+  return semanticEqual(nodeAffinity, expected);
+}
+
 export function validatePersistentVolumeUpdate(volume: PersistentVolume, oldVolume: PersistentVolume): FieldError[] {
   const spec = volume.spec ?? {};
   const old = oldVolume.spec ?? {};
@@ -175,7 +189,7 @@ export function validatePersistentVolumeUpdate(volume: PersistentVolume, oldVolu
     errors.push(forbidden('spec.persistentvolumesource', why));
   }
   errors.push(...validateImmutable(spec.volumeMode, old.volumeMode, 'volumeMode', spec.volumeMode ?? null));
-  if (old.nodeAffinity && !semanticEqual(spec.nodeAffinity, old.nodeAffinity)) {
+  if (old.nodeAffinity && !keepsAffinity(spec, old)) {
     const why = 'field is immutable, except for updating from beta label to GA';
     errors.push(invalid('nodeAffinity', spec.nodeAffinity ?? null, why));
   }
