@@ -67,3 +67,67 @@ void t.test('immutability checks treat {} as absent for a Go map or struct, but 
   }
   t.end();
 });
+
+const limited = (memory: string): Json => ({ containers: [{ ...container, resources: { limits: { memory } } }] });
+const sizedClaim = (storage: string): Json => ({
+  accessModes: ['ReadWriteOnce'],
+  resources: { requests: { storage } },
+});
+const deviceClaim = (memory: string): Json => ({
+  devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'c', capacity: { requests: { memory } } } }] },
+});
+const sized: [kind: string, group: string, spec: (size: string) => Json][] = [
+  ['Pod', '', limited],
+  ['Pod', '', (sizeLimit) => ({ containers: [container], volumes: [{ name: 'v', emptyDir: { sizeLimit } }] })],
+  ['Job', 'batch', (size) => job(limited(size))],
+  ['PersistentVolumeClaim', '', sizedClaim],
+  [
+    'StatefulSet',
+    'apps',
+    (size) => ({
+      ...workload({ containers: [container] }),
+      volumeClaimTemplates: [{ metadata: { name: 'v' }, spec: sizedClaim(size) }],
+    }),
+  ],
+  ['ResourceClaim', 'resource.k8s.io', deviceClaim],
+  ['ResourceClaimTemplate', 'resource.k8s.io', (size) => ({ spec: deviceClaim(size) })],
+];
+
+function isAllowed(kind: string, group: string, before: Json, now: Json, metadata?: Json): boolean {
+  const gvk = gvkOf(kind, group);
+  const object = (spec: Json): Json => completeObject(gvk, { spec }, metadata);
+  return validateSubresourceUpdate(gvk, '', object(now), object(before)).length === 0;
+}
+
+void t.test('immutability checks compare quantities by value, and strings as text', (t) => {
+  for (const [kind, group, spec] of sized) {
+    const allowed = ['1024Mi', '1073741824', '1G', '2Gi'].filter((size) =>
+      isAllowed(kind, group, spec('1Gi'), spec(size)),
+    );
+    t.strictSame(allowed, ['1024Mi', '1073741824'], kind);
+  }
+  const selecting = (memory: string): Json => pod(undefined, { memory });
+  t.notOk(isAllowed('Pod', '', selecting('1Gi'), selecting('1073741824')));
+  t.end();
+});
+
+void t.test('the node affinity of a PersistentVolume may change only from a beta label to its GA label', (t) => {
+  const spec = (key: string, value = 'a'): Json => ({
+    accessModes: ['ReadWriteOnce'],
+    capacity: { storage: '1Gi' },
+    local: { path: '/a' },
+    nodeAffinity: {
+      required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: [value] }] }] },
+    },
+  });
+  const allows = (before: Json, now: Json): boolean =>
+    isAllowed('PersistentVolume', '', before, now, { name: 'x', resourceVersion: '1' });
+  const beta = 'failure-domain.beta.kubernetes.io/zone';
+  const stable = 'topology.kubernetes.io/zone';
+  t.ok(allows(spec(beta), spec(beta)));
+  t.ok(allows(spec(beta), spec(stable)));
+  t.notOk(allows(spec(stable), spec(beta)));
+  t.notOk(allows(spec(beta), spec(stable, 'b')));
+  t.notOk(allows(spec(beta), spec('kubernetes.io/os')));
+  t.end();
+});

@@ -1,9 +1,11 @@
 /** Validates objects of built-in kinds by calling the validators in each kind's `Kind` record. */
+import { isObject } from '../../base/json-object.ts';
 import { newErrors, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { validateFinalizerDomain, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
-import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
+import { parseQuantity } from '../meta/quantity.ts';
+import { apiVersionOf, structOf, typeNode, type GroupVersionKind, type TypeNode } from '../schema/schema.ts';
 import type { Kind } from './kind.ts';
 import { kindOf } from './lookup.ts';
 
@@ -34,21 +36,45 @@ export function validateCreate(gvk: GroupVersionKind, object: KubeObject): Field
   return [...errors, ...validateNewFinalizers(gvk, object)];
 }
 
-/** Returns an update's metadata errors, followed by the kind's `own` errors that do not duplicate them. */
-function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError[] = []): FieldError[] {
+/** Returns a copy of `old` in which each quantity that has the same value in `now` also has the same notation. */
+function inNotationOf(now: unknown, old: unknown, node: TypeNode | undefined): unknown {
+  if (node?.kind === 'quantity' && typeof now === 'string' && typeof old === 'string') {
+    return now !== old && parseQuantity(now).nano === parseQuantity(old).nano ? now : old;
+  }
+  if (node?.kind === 'list' && Array.isArray(now) && Array.isArray(old)) {
+    return old.map((item, i) => inNotationOf(now[i], item, node.element));
+  }
+  if ((node?.kind !== 'map' && node?.kind !== 'struct') || !isObject(now) || !isObject(old)) return old;
+  const nodeOf = (key: string): TypeNode | undefined =>
+    node.kind === 'map' ? node.element : structOf(node.name).fields.get(key)?.node;
+  return Object.fromEntries(Object.keys(old).map((key) => [key, inNotationOf(now[key], old[key], nodeOf(key))]));
+}
+
+/** Returns an update's metadata errors, followed by the errors of `validate` that do not duplicate them. */
+function updateErrors(
+  gvk: GroupVersionKind,
+  object: KubeObject,
+  old: KubeObject,
+  validate: Kind['validateUpdate'] = () => [],
+): FieldError[] {
+  let own = validate(object, old);
+  // Validators compare immutable fields as text, but `1Gi` equals `1073741824`. Only refused updates pay for the copy.
+  if (own.length > 0) {
+    own = validate(object, inNotationOf(object, old, typeNode(recordOf(gvk).info.typeName)) as KubeObject);
+  }
   const errors = validateObjectMetaUpdate(object.metadata, old.metadata);
   return [...errors, ...newErrors(own, errors)];
 }
 
 /** Validates an update. The caller must first fill a missing resourceVersion, uid or creationTimestamp from `old`. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
-  ...withMetadataErrors(object, old, recordOf(gvk).validateUpdate?.(object, old)),
+  ...updateErrors(gvk, object, old, recordOf(gvk).validateUpdate),
   ...validateNewFinalizers(gvk, object, old),
 ];
 
 /** Validates an update through `/status`. `object` already has the old spec. */
 export const validateStatusUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>
-  withMetadataErrors(object, old, recordOf(gvk).validateStatusUpdate?.(object, old));
+  updateErrors(gvk, object, old, recordOf(gvk).validateStatusUpdate);
 
 export function validateSubresourceUpdate(
   gvk: GroupVersionKind,
@@ -58,5 +84,5 @@ export function validateSubresourceUpdate(
 ): FieldError[] {
   if (subresource === 'status') return validateStatusUpdate(gvk, object, old);
   const own = recordOf(gvk).validateSubresource?.[subresource];
-  return own ? withMetadataErrors(object, old, own(object, old)) : validateUpdate(gvk, object, old);
+  return own ? updateErrors(gvk, object, old, own) : validateUpdate(gvk, object, old);
 }

@@ -121,7 +121,7 @@ const goNameOf = (full: string): string => full.split('.').slice(-2).join('.');
 const nodes = new Map<string, TypeNode>();
 
 /** Resolves a type expression of the table, e.g. `[]io.k8s.api.core.v1.Container`. */
-function typeNode(type: string): TypeNode {
+export function typeNode(type: string): TypeNode {
   const known = nodes.get(type);
   if (known !== undefined) return known;
   const made = resolveNode(type);
