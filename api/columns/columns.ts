@@ -7,8 +7,8 @@ export type ColumnText = string | readonly [type: string, field: string];
 
 /** Computes the cells that `kubectl get` shows for a kind. Column names and types come from generated data. */
 export interface Columns<T> {
-  /** the cells of a row, in column order, including those that only `-o wide` shows */
-  cells(object: T, nowMs: number): Cell[];
+  /** the cells of a row, in column order, including those that only `-o wide` shows. `listed` has all rows' objects */
+  cells(object: T, nowMs: number, listed?: readonly T[]): Cell[];
   conditions?(object: T): TableRowCondition[] | undefined;
   /** descriptions by column name; not needed for columns that all kinds share */
   readonly texts?: Readonly<Record<string, ColumnText>>;

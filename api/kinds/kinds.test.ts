@@ -85,3 +85,16 @@ void t.test('table cells have the same text as in kube-apiserver', (t) => {
   );
   t.end();
 });
+
+void t.test('only the newest default StorageClass of a table is marked as default', (t) => {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+  const listed = ['2025', '2026'].map((name) => ({
+    metadata: { name, annotations, creationTimestamp: `${name}-01-01T00:00:00Z` },
+  }));
+  const columns = kindOf({ group: 'storage.k8s.io', version: 'v1', kind: 'StorageClass' })?.columns;
+  t.strictSame(
+    listed.map((object) => columns?.cells(object, 0, listed)[0]),
+    ['2025', '2026 (default)'],
+  );
+  t.end();
+});

@@ -5,6 +5,7 @@ import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts
 import type { TopologySelectorLabelRequirement, TopologySelectorTerm } from '../../types/core-v1.ts';
 import type { StorageClass } from '../../types/storage-v1.ts';
 import { each, oneOf, oneOfIfSet, qualifiedName } from '../../validation/field-checks.ts';
+import { defaultStorageClassOf } from '../../volumes/default-storage-class.ts';
 import { nodeLabelWarning } from '../../warnings/node-labels.ts';
 import { kind } from '../kind.ts';
 import { validateParameters, validateProvisioner } from './class-parameters.ts';
@@ -62,11 +63,6 @@ const validateStorageClassUpdate = (storageClass: StorageClass, old: StorageClas
   ...validateImmutable(storageClass.volumeBindingMode, old.volumeBindingMode, 'volumeBindingMode', null),
 ];
 
-const defaultClassAnnotations = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-];
-
 function storageClassDefaults(storageClass: StorageClass): void {
   storageClass.reclaimPolicy ??= 'Delete';
   storageClass.volumeBindingMode ??= 'Immediate';
@@ -88,8 +84,8 @@ export const storageClass = kind<StorageClass>({
     ),
   defaults: storageClassDefaults,
   columns: {
-    cells: (object, nowMs) => {
-      const isDefault = defaultClassAnnotations.some((key) => object.metadata?.annotations?.[key] === 'true');
+    cells: (object, nowMs, listed = [object]) => {
+      const isDefault = defaultStorageClassOf(listed) === nameOf(object);
       return [
         isDefault ? `${nameOf(object)} (default)` : nameOf(object),
         object.provisioner,
