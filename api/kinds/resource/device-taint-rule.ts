@@ -53,7 +53,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
   prepareForUpdate(object, old, { nowMs }) {
     const taint = object.spec?.taint;
     const before = old.spec?.taint;
-    if (taint && taint.effect !== before?.effect && taint.timeAdded === before?.timeAdded) {
+    if (taint && (!taint.timeAdded || (taint.effect !== before?.effect && taint.timeAdded === before?.timeAdded))) {
       taint.timeAdded = rfc3339(nowMs);
     }
   },
