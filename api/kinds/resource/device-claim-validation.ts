@@ -9,7 +9,7 @@ import {
   tooMany,
   type FieldError,
 } from '../../meta/field-error.ts';
-import { byteLength, isDns1123Label } from '../../meta/names.ts';
+import { byteLength } from '../../meta/names.ts';
 import type {
   DeviceClaim,
   DeviceConstraint,
@@ -21,7 +21,8 @@ import type {
   OpaqueDeviceConfiguration,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, each, named, qualifiedName } from '../../validation/field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, qualifiedName } from '../../validation/field-checks.ts';
+import { validateFullName } from './partition-attribute.ts';
 
 export const requestsMax = 32;
 const selectorsMax = 32;
@@ -99,7 +100,7 @@ function validateWanted(request: ExactDeviceRequest | DeviceSubRequest, path: st
 
 function validateRequest(request: DeviceRequest, path: string): FieldError[] {
   const { name, exactly, firstAvailable } = request;
-  const errors = named(`${path}.name`, name ?? '', isDns1123Label(name ?? ''));
+  const errors = dnsLabel(`${path}.name`, name ?? '');
   const one = 'exactly one of `exactly` or `firstAvailable` is required';
   if (exactly && firstAvailable?.length) {
     return [...errors, invalid(path, null, `${one}, but multiple fields are set`)];
@@ -107,7 +108,7 @@ function validateRequest(request: DeviceRequest, path: string): FieldError[] {
   if (exactly) return [...errors, ...validateWanted(exactly, `${path}.exactly`)];
   if (!firstAvailable?.length) return [...errors, required(path, one)];
   const check = (sub: DeviceSubRequest, at: string): FieldError[] => [
-    ...named(`${at}.name`, sub.name ?? '', isDns1123Label(sub.name ?? '')),
+    ...dnsLabel(`${at}.name`, sub.name ?? ''),
     ...validateWanted(sub, at),
   ];
   return [...errors, ...listOf(firstAvailable, `${path}.firstAvailable`, firstAvailableMax, check, ({ name: n }) => n)];
@@ -144,21 +145,14 @@ export const validateRequestRefs = (
     (name) => name,
   );
 
-function validateAttributeName(name: string, path: string): FieldError[] {
-  if (name === '') return [required(path, 'name part must not be empty')];
-  const parts = name.split('/');
-  if (parts.length === 2) return [];
-  return [invalid(path, name, 'a fully qualified name must be a domain and a name separated by a slash')];
-}
-
 function validateConstraint(constraint: DeviceConstraint, path: string, names: ReadonlySet<string>): FieldError[] {
   const { matchAttribute, distinctAttribute } = constraint;
   const errors = validateRequestRefs(constraint.requests, `${path}.requests`, names);
   if (matchAttribute !== undefined) {
-    return [...errors, ...validateAttributeName(matchAttribute, `${path}.matchAttribute`)];
+    return [...errors, ...validateFullName(matchAttribute, `${path}.matchAttribute`)];
   }
   if (distinctAttribute !== undefined) {
-    return [...errors, ...validateAttributeName(distinctAttribute, `${path}.distinctAttribute`)];
+    return [...errors, ...validateFullName(distinctAttribute, `${path}.distinctAttribute`)];
   }
   const why = 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set';
   return [...errors, required(path, why)];

@@ -18,6 +18,10 @@ const slice = (device: Json): Subject => ({
 const binding = (bindingConditions: string[], bindingFailureConditions: string[]): Subject =>
   slice({ bindingConditions, bindingFailureConditions });
 const template = (metadata: Json): Subject => ({ kind: 'ResourceClaimTemplate', fields: { spec: { metadata, spec } } });
+const matching = (matchAttribute: string): Subject => ({
+  kind: 'ResourceClaimTemplate',
+  fields: { spec: { spec: { devices: { ...spec.devices, constraints: [{ matchAttribute }] } } } },
+});
 function claim(report: Json, shareID?: string): Subject {
   const allocation = { devices: { results: [{ request: 'r', ...id, shareID }] } };
   return { kind: 'ResourceClaim', fields: { spec, status: { allocation, devices: [{ ...id, shareID, ...report }] } } };
@@ -35,6 +39,9 @@ const cases: Record<string, [Subject, ...string[]]> = {
   'five binding conditions': [binding(['a', 'b', 'c', 'd', 'e'], ['z']), 'bindingConditions'],
   'a template with labels': [template({ labels: { a: 'b' }, creationTimestamp: null })],
   'a template with a name and finalizers': [template({ name: 'a', finalizers: ['a/b'] }), 'finalizers', 'name'],
+  'a constraint on an attribute': [matching('x.io/numa_node')],
+  'a constraint on an invalid attribute name': [matching('x.io/numa-node'), 'matchAttribute'],
+  'a constraint with an empty domain': [matching('/a'), 'matchAttribute'],
   'addresses of interfaces': [ips('10.0.0.1/24', '2001:db8::1/64')],
   'an address without a prefix length': [ips('10.0.0.1'), 'ips[0]'],
   'non-canonical addresses': [ips('010.0.0.1/24', '2001:DB8::1/64', '::ffff:a00:1/120'), 'ips[0]', 'ips[1]', 'ips[2]'],
