@@ -24,12 +24,15 @@ export const claimWarnings = (claim: PersistentVolumeClaim): string[] => [
   ...claimSpecWarnings(claim.spec, 'spec'),
 ];
 
-const goneSources = {
-  cephfs: ['cephfs', 'deprecated in v1.28, non-functional in v1.31+'],
+export const deprecatedVolumes = {
   photonPersistentDisk: ['photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
+  gitRepo: ['gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
   scaleIO: ['scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
+  flocker: ['flocker', 'deprecated in v1.22, non-functional in v1.25+'],
   storageos: ['storageOS', 'deprecated in v1.22, non-functional in v1.25+'],
+  quobyte: ['quobyte', 'deprecated in v1.22, non-functional in v1.25+'],
   glusterfs: ['glusterfs', 'deprecated in v1.25, non-functional in v1.26+'],
+  cephfs: ['cephfs', 'deprecated in v1.28, non-functional in v1.31+'],
   rbd: ['rbd', 'deprecated in v1.28, non-functional in v1.31+'],
 } as const;
 
@@ -49,8 +52,8 @@ export function persistentVolumeWarnings({ metadata, spec }: PersistentVolume): 
   for (const [i, term] of (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).entries()) {
     warnings.push(...nodeSelectorTermWarnings(term, `spec.nodeAffinity.required.nodeSelectorTerms[${i}]`, false));
   }
-  for (const key of Object.keys(goneSources) as (keyof typeof goneSources)[]) {
-    if (spec?.[key]) warnings.push(`spec.${goneSources[key][0]}: ${goneSources[key][1]}`);
+  for (const key of ['cephfs', 'photonPersistentDisk', 'scaleIO', 'storageos', 'glusterfs', 'rbd'] as const) {
+    if (spec?.[key]) warnings.push(`spec.${deprecatedVolumes[key][0]}: ${deprecatedVolumes[key][1]}`);
   }
   return warnings;
 }

@@ -53,3 +53,18 @@ void t.test('an unknown or invalid setting in kuorum.dev/simulate causes a warni
   }
   t.end();
 });
+
+void t.test('a hostIP without a hostPort causes a warning', (t) => {
+  t.strictSame(portsOf({ containerPort: 80, protocol: 'TCP', hostIP: '127.0.0.1' }), [
+    '[0]: hostIP set without hostPort: {Name: HostPort:0 ContainerPort:80 Protocol:TCP HostIP:127.0.0.1}',
+  ]);
+  t.end();
+});
+
+void t.test('an AppArmor annotation that repeats the profile of its pod template causes no warning', (t) => {
+  const spec: PodSpec = { containers: [{ name: 'c' }], securityContext: { appArmorProfile: { type: 'Unconfined' } } };
+  const key = 'container.apparmor.security.beta.kubernetes.io/c';
+  const count = (value: string): number => podWarnings({ annotations: { [key]: value } }, spec, 'spec.template').length;
+  t.strictSame(['unconfined', 'runtime/default'].map(count), [0, 1]);
+  t.end();
+});

@@ -1,6 +1,8 @@
 /** Returns warnings about valid pods and pod templates. */
 import { addToGroup } from '../../base/grouped.ts';
+import { deepEqual } from '../meta/deep-equal.ts';
 import { isDns1123Label } from '../meta/names.ts';
+import { appArmorAnnotation, appArmorOfAnnotation } from '../pods/app-armor.ts';
 import { containersOf } from '../pods/containers.ts';
 import type {
   Container,
@@ -12,7 +14,7 @@ import type {
   Volume,
 } from '../types/core-v1.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
-import { claimSpecWarnings, fractionWarning } from './claim-warnings.ts';
+import { claimSpecWarnings, deprecatedVolumes, fractionWarning } from './claim-warnings.ts';
 import { nodeLabelWarning, nodeSelectorTermWarnings } from './node-labels.ts';
 import { pairWarningsMax, pathOverlapWarnings } from './path-overlaps.ts';
 import { simulationWarnings } from './simulation-warnings.ts';
@@ -24,19 +26,6 @@ const oldAnnotations: Readonly<Record<string, string>> = {
 };
 const podSeccomp = 'seccomp.security.alpha.kubernetes.io/pod';
 const containerSeccomp = 'container.seccomp.security.alpha.kubernetes.io/';
-const containerAppArmor = 'container.apparmor.security.beta.kubernetes.io/';
-
-const deprecatedVolumes = {
-  photonPersistentDisk: ['photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
-  gitRepo: ['gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
-  scaleIO: ['scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
-  flocker: ['flocker', 'deprecated in v1.22, non-functional in v1.25+'],
-  storageos: ['storageOS', 'deprecated in v1.22, non-functional in v1.25+'],
-  quobyte: ['quobyte', 'deprecated in v1.22, non-functional in v1.25+'],
-  glusterfs: ['glusterfs', 'deprecated in v1.25, non-functional in v1.26+'],
-  cephfs: ['cephfs', 'deprecated in v1.28, non-functional in v1.31+'],
-  rbd: ['rbd', 'deprecated in v1.28, non-functional in v1.31+'],
-} as const;
 
 const emptySelector = 'a null labelSelector results in matching no pod';
 
@@ -108,6 +97,7 @@ type Visited = readonly (readonly [container: Container, path: string])[];
 
 function containerWarnings(
   visited: Visited,
+  spec: PodSpec,
   meta: ObjectMeta | undefined,
   annotations: string,
   ofTemplate: boolean,
@@ -119,8 +109,10 @@ function containerWarnings(
     if (!container.securityContext?.seccompProfile && has(seccomp)) {
       warnings.push(`${annotations}[${seccomp}]: non-functional in v1.27+; use the "seccompProfile" field instead`);
     }
-    const appArmor = containerAppArmor + container.name;
-    if (ofTemplate && !container.securityContext?.appArmorProfile && has(appArmor)) {
+    const appArmor = appArmorAnnotation + container.name;
+    const podProfile = spec.securityContext?.appArmorProfile;
+    const repeatsPod = podProfile && deepEqual(podProfile, appArmorOfAnnotation(meta?.annotations?.[appArmor] ?? ''));
+    if (ofTemplate && !container.securityContext?.appArmorProfile && has(appArmor) && !repeatsPod) {
       warnings.push(`${annotations}[${appArmor}]: deprecated since v1.30; use the "appArmorProfile" field instead`);
     }
     for (const resource of ['memory', 'ephemeral-storage']) {
@@ -180,7 +172,11 @@ function portWarnings(visited: Visited): string[] {
     (container.ports ?? []).map((port, i): PlacedPort => [port, `${path}.ports[${i}]`]),
   );
   const warnings = portPairWarnings(ports);
-  for (const [{ name }, at] of ports) {
+  for (const [{ name = '', hostIP, hostPort, containerPort, protocol = '' }, at] of ports) {
+    if (hostIP && !hostPort) {
+      const shown = `{Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
+      warnings.push(`${at}: hostIP set without hostPort: ${shown}`);
+    }
     if (!name) continue;
     const other = names.get(name);
     if (other === undefined) names.set(name, at);
@@ -231,7 +227,7 @@ export function podWarnings(meta: ObjectMeta | undefined, spec: PodSpec | undefi
     ...(seccomp
       ? [`${annotations}[${podSeccomp}]: non-functional in v1.27+; use the "seccompProfile" field instead`]
       : []),
-    ...containerWarnings(visited, meta, annotations, path !== ''),
+    ...containerWarnings(visited, spec, meta, annotations, path !== ''),
     ...portWarnings(visited),
     ...((spec.terminationGracePeriodSeconds ?? 0) < 0
       ? [`${at}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`]
