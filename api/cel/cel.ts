@@ -17,7 +17,7 @@ import { planProgram } from './evaluation/interpreter.ts';
 import { validate } from './checking/validators.ts';
 import { parse } from './syntax/parser.ts';
 import type { Step } from './evaluation/plan.ts';
-import { Source, type Issue } from './syntax/source.ts';
+import { noOffset, Source, type Issue } from './syntax/source.ts';
 import type { Expr } from './syntax/ast.ts';
 import type { CelType } from './types.ts';
 import type { CelValue } from './values.ts';
@@ -51,17 +51,19 @@ export type Outcome = ({ readonly value: CelValue } | { readonly error: Error })
 export const compile = (expression: string, environment: Environment): Compiled => {
   const source = new Source(expression);
   const issues: Issue[] = [];
-  const expr = parse(source, issues, environment.hasBindings);
-  const checked = expr && check(expr, environment, issues);
-  if (expr !== undefined && checked !== undefined) validate(expr, checked, issues);
-  if (expr === undefined || checked === undefined || issues.length > 0) {
-    return { error: source.displayAll(issues), stage: 'compilation' };
-  }
   try {
+    const expr = parse(source, issues, environment.hasBindings);
+    const checked = expr && check(expr, environment, issues);
+    if (expr !== undefined && checked !== undefined) validate(expr, checked, issues);
+    if (expr === undefined || checked === undefined || issues.length > 0) {
+      return { error: source.displayAll(issues), stage: 'compilation' };
+    }
     return { expression, type: checked.type, step: planProgram(expr, checked, environment), expr, checked };
   } catch (error) {
     if (error instanceof EvaluationError) return { error: error.message, stage: 'instantiation' };
-    throw error;
+    if (!(error instanceof RangeError)) throw error;
+    // the stack overflowed, or the checker reached its limit
+    return { error: source.display({ offset: noOffset, message: 'expression is too complex' }), stage: 'compilation' };
   }
 };
 

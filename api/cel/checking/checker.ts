@@ -16,7 +16,7 @@ import {
   stringType,
   type CelType,
 } from '../types.ts';
-import { assignable, instantiate, mostGeneral, substitute, type Bindings } from './unify.ts';
+import { instantiate, mostGeneral, substitute, unify, type Bindings } from './unify.ts';
 import { runtimeType } from '../values.ts';
 
 /** The type checker's results, which the interpreter uses. */
@@ -39,12 +39,16 @@ const qualifiedName = (expr: Expr): string | undefined => {
   return operand === undefined ? undefined : `${operand}.${expr.field}`;
 };
 
+/** Limits the syntax tree after macro expansion, because each `optMap` in a chain doubles it. */
+const nodesMax = 200_000;
+
 class Checker {
   readonly #env: Environment;
   readonly #issues: Issue[];
-  #bindings: Bindings = new Map();
+  readonly #bindings: Bindings = new Map();
   #scopes: ReadonlyMap<string, CelType>[] = [];
   #freshCount = 0;
+  #nodeCount = 0;
   readonly types = new Map<Expr, CelType>();
   readonly overloads = new Map<Expr, readonly Overload[]>();
   readonly names = new Map<Expr, Name>();
@@ -55,6 +59,7 @@ class Checker {
   }
 
   check(expr: Expr): CelType {
+    if (++this.#nodeCount > nodesMax) throw new RangeError('too many nodes');
     const type = this.#check(expr);
     this.types.set(expr, type);
     return type;
@@ -96,9 +101,7 @@ class Checker {
   }
 
   #fits(to: CelType, from: CelType): boolean {
-    const bindings = assignable(this.#bindings, [to], [from]);
-    if (bindings !== undefined) this.#bindings = bindings;
-    return bindings !== undefined;
+    return unify(this.#bindings, [to], [from]);
   }
 
   #fresh(): string {
@@ -207,11 +210,9 @@ class Checker {
     for (const overload of declared.overloads) {
       if (overload.member !== member) continue;
       const [own, ...wanted] = instantiate([overload.result, ...overload.args], () => this.#fresh());
-      const bindings = assignable(this.#bindings, given, wanted);
-      if (bindings === undefined) continue;
-      this.#bindings = bindings;
+      if (!unify(this.#bindings, given, wanted)) continue;
       found.push(overload);
-      const overloadResult = substitute(bindings, own!, false);
+      const overloadResult = substitute(this.#bindings, own!, false);
       if (result === undefined) result = overloadResult;
       else if (!isDyn(result) && !overloadResult.equals(result)) result = dynType;
     }

@@ -7,7 +7,10 @@
 import { CelType, dynType, isDyn, isDynOrError, paramType } from '../types.ts';
 
 /** The types found so far for type parameters, by name. */
-export type Bindings = Map<string, CelType>;
+export interface Bindings {
+  get(name: string): CelType | undefined;
+  set(name: string, type: CelType): void;
+}
 
 const nullable: ReadonlySet<string> = new Set(['opaque', 'struct', 'duration', 'timestamp']);
 
@@ -63,15 +66,16 @@ const assign = (bindings: Bindings, a: CelType, b: CelType): boolean => {
   return a.parameters.every((parameter, index) => assign(bindings, parameter, b.parameters[index]!));
 };
 
-/** Returns `bindings`, extended so that `from[i]` matches `to[i]` for each i; undefined if that is impossible. */
-export const assignable = (
-  bindings: Bindings,
-  from: readonly CelType[],
-  to: readonly CelType[],
-): Bindings | undefined => {
-  if (from.length !== to.length) return undefined;
-  const copy = new Map(bindings);
-  return from.every((type, index) => assign(copy, type, to[index]!)) ? copy : undefined;
+/** Extends `bindings` so that each `from[i]` matches `to[i]`. If that fails, changes nothing and returns false. */
+export const unify = (bindings: Bindings, from: readonly CelType[], to: readonly CelType[]): boolean => {
+  const added = new Map<string, CelType>();
+  const trial: Bindings = {
+    get: (name) => added.get(name) ?? bindings.get(name),
+    set: (name, type) => added.set(name, type),
+  };
+  if (from.length !== to.length || !from.every((type, index) => assign(trial, type, to[index]!))) return false;
+  for (const [name, type] of added) bindings.set(name, type);
+  return true;
 };
 
 /** Replaces type parameters by their bindings. With `freeIsDyn`, unbound ones become `dyn`. */
