@@ -48,7 +48,7 @@ export class Intake {
     this.#slowReaders.start(this.#takingTimeoutMs);
   }
 
-  /** Ends watches and other streams. */
+  /** Ends watches and other long-running responses. A large list is streamed too, but it may finish. */
   stop(): void {
     this.#slowReaders.stop();
     for (const stream of this.#streams) stream.end();
@@ -103,6 +103,7 @@ export class Intake {
     const { info, takesGzip } = arrival.parsed;
     const end = new RequestEnd(outlet, () => this.#slowReaders.delete(http));
     const onStream = (stream: ReplyStream): void => {
+      if (!isLongRunning(info)) return;
       this.#streams.add(stream);
       outlet.onceOver(() => this.#streams.delete(stream));
     };

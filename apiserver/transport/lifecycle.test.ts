@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
@@ -11,6 +12,8 @@ import { fakeContext } from '../testing/fake-context.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { HttpServer } from './http-server.ts';
 import { requestDeadline } from '../request/request-deadline.ts';
+import type { ReplyStream } from '../request/reply.ts';
+import { http1Client, http2Client } from './testing/raw-calls.ts';
 
 void t.test('requestDeadline fails slow requests with 504, except watches', async (t) => {
   const stage = requestDeadline(30);
@@ -106,4 +109,33 @@ void t.test('a stopping server fails /readyz, but serves requests during its shu
   await stopping;
   await t.rejects(admin.request('GET', '/livez'));
   await server.stop();
+});
+
+void t.test('a stopping server ends watches and ignores later writes to them, but lets lists finish', async (t) => {
+  const ca = await TestCa.make();
+  const tls = await ca.issue('CN=localhost');
+  const cases = [http1Client, http2Client].flatMap((clientOf) => [true, false].map((watch) => ({ clientOf, watch })));
+  for (const { clientOf, watch } of cases) {
+    let stream: ReplyStream | undefined;
+    const server = new HttpServer({
+      host: '127.0.0.1',
+      port: 0,
+      tls,
+      authorities: [],
+      log: silentLog,
+      handle: async ({ reply }) => void (stream = reply.stream(200, 'text/plain')),
+      refuse: () => {},
+    });
+    await server.listen();
+    const client = clientOf(server.port, { ca: ca.cert });
+    const { request, answer } = client.begin('GET', `/api/v1/pods?watch=${watch}`, {});
+    request.end();
+    const { body } = await answer;
+    const closed = server.close(30_000);
+    stream?.write(Buffer.from('rest'));
+    stream?.end();
+    t.equal(await text(body), watch ? '' : 'rest', `${clientOf.name}, watch=${watch}`);
+    client.close();
+    await closed;
+  }
 });

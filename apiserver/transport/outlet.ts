@@ -94,6 +94,7 @@ export class ResponseOutlet implements Outlet {
   }
 
   write(piece: Uint8Array | string): void {
+    if (this.#raw.writableEnded) return; // Node.js would raise an uncaught error
     this.#wrotePiece();
     this.#raw.write(piece, this.#tookPiece);
   }
