@@ -23,7 +23,7 @@ export class CertificateRenewal {
     this.#log = log;
     setTrustingContext(server, secureContext(tls, tls, authorities));
     this.#addSniContexts(tls.sni ?? []);
-    this.#cancel = tls.renewed === undefined ? () => {} : systemClock.every(reloadPeriodMs, () => this.look());
+    this.#cancel = tls.renewed === undefined ? () => {} : systemClock.every(reloadPeriodMs, () => this.#reload());
   }
 
   stop(): void {
@@ -31,7 +31,7 @@ export class CertificateRenewal {
   }
 
   /** Reads the files again. Keeps the old certificate if the new one is unusable. */
-  look(): void {
+  #reload(): void {
     try {
       const renewed = this.#tls.renewed?.();
       if (renewed === undefined) return;
@@ -47,10 +47,19 @@ export class CertificateRenewal {
     }
   }
 
+  /** As in kube-apiserver, exact names win over wildcards, then configured names win, then earlier certificates. */
   #addSniContexts(certificates: readonly NamedCertificate[]): void {
-    for (const certificate of certificates) {
+    const choices = certificates.flatMap((certificate) => {
       const context = trustingContext(secureContext(certificate, this.#tls, this.#authorities));
-      for (const name of certificate.names ?? namesOf(certificate.cert)) this.#server.addContext(name, context);
-    }
+      const { cert, names } = certificate;
+      return (names ?? namesOf(cert)).map((name) => ({
+        name,
+        context,
+        rank: (name.includes('*') ? 2 : 0) + (names ? 0 : 1),
+      }));
+    });
+    choices.sort((a, b) => a.rank - b.rank);
+    // Node.js serves the matching context that was added last
+    for (const { name, context } of choices.toReversed()) this.#server.addContext(name, context);
   }
 }
