@@ -99,7 +99,7 @@ export class HttpServer {
     const limitMs = Math.min(this.#bodyTimeoutMs, this.#idleTimeoutMs);
     this.#stopChecking = systemClock.every(Math.min(limitMs / checksPerLimit, checkPeriodMsMax), () => {
       const nowMs = systemClock.monotonicMs();
-      for (const requests of this.#http2) requests.look(nowMs, this.#idleTimeoutMs);
+      for (const requests of this.#http2) requests.checkTimeouts(nowMs, this.#idleTimeoutMs);
     });
   }
 

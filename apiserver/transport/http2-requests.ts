@@ -120,7 +120,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
    * Cancels streams whose body is overdue, and closes the connection if it has been idle for too long. Incomplete
    * headers do not count as activity.
    */
-  look(nowMs: number, idleTimeoutMs: number): void {
+  checkTimeouts(nowMs: number, idleTimeoutMs: number): void {
     for (const stream of this.#streams.values()) if (stream.dueMs < nowMs) this.#writer.cut(stream, errorCode.cancel);
     if (nowMs - this.#idleSinceMs < idleTimeoutMs) return;
     if (this.#isLeaving) this.#socket.destroy(); // the client has not reacted to the earlier GOAWAY
@@ -163,6 +163,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     if (!endStream && !isBodiless && !this.#intake.hasNoCredentials(stream.arrival)) this.#beginBody(stream);
     else this.#answer(stream);
   }
+
   #beginBody(stream: RequestStream): void {
     const { arrival, bodyBytes = Infinity } = stream;
     if (bodyBytes !== Infinity && bodyBytes > maxRequestBytes) {

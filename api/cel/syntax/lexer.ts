@@ -108,18 +108,18 @@ export const tokenize = (source: Source, issues: Issue[]): Token[] => {
   let offset = 0;
   for (let index = 0; index < input.length;) {
     const found = match(input, index);
-    let length: string;
+    let lexeme: string;
     if (found === undefined) {
-      length = badString(input, index) ?? String.fromCodePoint(input.codePointAt(index)!);
+      lexeme = badString(input, index) ?? String.fromCodePoint(input.codePointAt(index)!);
       // The error for a single `&`, `|` or `=` includes the next character.
-      if (/^[&|=]$/.test(length)) length += input[index + 1] ?? '';
-      issues.push({ offset, message: `Syntax error: token recognition error at: '${length}'` });
+      if (/^[&|=]$/.test(lexeme)) lexeme += input[index + 1] ?? '';
+      issues.push({ offset, message: `Syntax error: token recognition error at: '${lexeme}'` });
     } else {
-      length = found[1];
-      if (found[0] !== 'skip') tokens.push({ kind: found[0], text: length, offset });
+      lexeme = found[1];
+      if (found[0] !== 'skip') tokens.push({ kind: found[0], text: lexeme, offset });
     }
-    index += length.length;
-    offset += points(length);
+    index += lexeme.length;
+    offset += points(lexeme);
   }
   tokens.push({ kind: 'eof', text: '<EOF>', offset });
   return tokens;
