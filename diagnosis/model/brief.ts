@@ -1,7 +1,7 @@
+import { podColumns } from '../../api/kinds/core/pod-columns.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { conditionOf, groupOf } from './object.ts';
 import type { AnyObject, Condition } from './object.ts';
-import { podReadyText, podStateText } from './pod-state.ts';
 import { levelOfWord } from './state-words.ts';
 import type { Level } from './state-words.ts';
 
@@ -15,8 +15,9 @@ const good = (text: string): Brief => ({ text, level: 'good' });
 
 function podBrief(object: AnyObject): Brief {
   const pod = object as Pod;
-  const text = podStateText(pod);
-  const ready = podReadyText(pod);
+  // the columns READY and STATUS of `kubectl get pods`
+  const [, ready = '', state] = podColumns.cells(pod, 0).map(String);
+  const text = state || 'Pending';
   const [have, want] = ready.split('/');
   if (pod.status?.phase === 'Succeeded') return good(text);
   const level = pod.status?.phase === 'Failed' ? 'bad' : levelOfWord('Status', text);

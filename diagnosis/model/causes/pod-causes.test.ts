@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
+import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
 
 const longAgo = ago(3600);
@@ -406,4 +407,31 @@ void t.test('a ready pod gets a warning if its resize or its liveness probe cann
     'wait has a liveness probe that cannot run',
   ]);
   t.strictSame(await verdictsOn(healthy(), errored('the container is not running')), []);
+});
+
+/** A finished pod whose sidecar and containers have exited with these codes. */
+function finished(sidecarCode: number, ...codes: number[]): AnyObject {
+  const statusOf = (name: string, code: number) => ({
+    name,
+    restartCount: 0,
+    state: ended(code, code === 0 ? 'Completed' : 'Error'),
+  });
+  return objectOf('v1/Pod', 'work', {
+    spec: {
+      restartPolicy: 'Never',
+      initContainers: [{ name: 'proxy', restartPolicy: 'Always' }],
+      containers: codes.map((_, i) => ({ name: `app-${i}` })),
+    },
+    status: {
+      phase: codes.some(Boolean) ? 'Failed' : 'Succeeded',
+      conditions: [{ type: 'Initialized', status: 'True' }],
+      initContainerStatuses: [statusOf('proxy', sidecarCode)],
+      containerStatuses: codes.map((code, i) => statusOf(`app-${i}`, code)),
+    },
+  });
+}
+
+void t.test('a finished pod has the state that kubectl shows', async (t) => {
+  t.strictSame(briefOf(finished(143, 0)), { text: 'Completed', level: 'good' });
+  t.strictSame(briefOf(finished(0, 0, 1)), { text: 'Error', level: 'bad' });
 });
