@@ -435,3 +435,10 @@ void t.test('a finished pod has the state that kubectl shows', async (t) => {
   t.strictSame(briefOf(finished(143, 0)), { text: 'Completed', level: 'good' });
   t.strictSame(briefOf(finished(0, 0, 1)), { text: 'Error', level: 'bad' });
 });
+
+void t.test('a sidecar that was stopped with its pod is not blamed for the failure', async (t) => {
+  for (const sidecarCode of [0, 1, 137, 143]) {
+    const [problem] = await problemsIn([finished(sidecarCode, 3)]);
+    t.hasStrict(problem?.cause, { what: 'has failed with exit code 3', log: { container: 'app-0' } });
+  }
+});

@@ -110,6 +110,8 @@ export function nodeDownCause({ spec }: Pod, cluster: ClusterView): Cause | unde
 function containersCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   const causes = containersIn(pod.spec).flatMap(([container, path]) => {
+    // a sidecar cannot fail a pod: the kubelet stops it after the other containers have ended
+    if (pod.status?.phase === 'Failed' && container.restartPolicy === 'Always') return [];
     const status = statuses.find(({ name }) => name === container.name);
     return (status && containerCause({ pod, container, path, status, cluster })) ?? [];
   });
