@@ -50,6 +50,13 @@ export interface Evidence {
  */
 export function fieldInTemplate(owner: AnyObject | undefined, field: string | undefined): string | undefined {
   if (field === undefined || owner?.spec === undefined) return undefined;
+  const claims = owner.spec['volumeClaimTemplates'];
+  const [, index, rest] = /^spec\.volumes\.(\d+)(.*)/.exec(field) ?? [];
+  if (Array.isArray(claims) && index !== undefined) {
+    // in the pods of a StatefulSet, the volumes of its claims come first
+    const own = Number(index) - claims.length;
+    return own < 0 ? 'spec.volumeClaimTemplates' : `spec.template.spec.volumes.${own}${rest}`;
+  }
   if ('template' in owner.spec) return `spec.template.${field}`;
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }

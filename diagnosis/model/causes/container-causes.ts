@@ -8,7 +8,6 @@ import { msSince, namespaceOf, rechecked } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
 import { brokenProbeCause, probeCause } from './probe-causes.ts';
-import { requiredBy } from './spec-references.ts';
 
 /** A container with its pod, its path in the pod's spec, and its status. */
 export interface PodContainer {
@@ -110,15 +109,15 @@ const startRules: readonly Rule[] = [
 /** The program's name in errors of runc and crun. We strip it, so that e.g. `mount-helper` does not match /mount/. */
 const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
 
-function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
+function startCause({ pod, container, path, cluster }: PodContainer, message: string): Cause {
   const cause =
     causeByRules(startRules, 'cannot start: ', message.replace(programName, '')) ??
     bad('cannot start: the node could not create its container', message, 'Fix what the message describes.');
-  const source = /find key \S+ in \w+ (?:\S+\/)?(\S+)/.exec(message)?.[1];
-  const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
-    ({ name, field }) => name === source && field?.startsWith(path),
-  );
-  const field = reference?.field ?? (cause.field === undefined ? path : `${path}.${cause.field}`);
+  const [, key, source] = /find key (\S+) in \w+ (?:\S+\/)?(\S+)/.exec(message) ?? [];
+  const index = (container.env ?? [])
+    .map(({ valueFrom }) => valueFrom?.secretKeyRef ?? valueFrom?.configMapKeyRef)
+    .findIndex((ref) => ref !== undefined && ref.key === key && ref.name === source);
+  const field = [path, index < 0 ? cause.field : `env.${index}`].filter(Boolean).join('.');
   return rechecked({ ...cause, why: message, field }, namespaceOf(pod), cluster);
 }
 

@@ -3,6 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
 import { briefOf } from '../brief.ts';
+import { fieldInTemplate } from '../evidence.ts';
 import type { AnyObject } from '../object.ts';
 
 const longAgo = ago(3600);
@@ -96,6 +97,26 @@ const cases: readonly Case[] = [
     events: [objectOf('v1/Secret', 'login')],
     what: 'cannot start: the Secret login has no key password',
     field: 'spec.containers.1.env.1',
+  },
+  {
+    name: 'a missing key of a Secret that has the other keys',
+    container: {
+      envFrom: [{ secretRef: { name: 'login' } }],
+      env: ['user', 'password'].map((key) => ({ name: key, valueFrom: { secretKeyRef: { name: 'login', key } } })),
+    },
+    state: waiting('CreateContainerConfigError', "couldn't find key password in Secret shop/login"),
+    events: [objectOf('v1/Secret', 'login')],
+    what: 'cannot start: the Secret login has no key password',
+    field: 'spec.containers.1.env.1',
+  },
+  {
+    name: 'a large request behind a small one',
+    pod: {
+      ...pending('0/2 nodes are available: 2 Insufficient cpu.'),
+      spec: { containers: ['100m', '64'].map((cpu) => ({ name: cpu, resources: { requests: { cpu } } })) },
+    },
+    what: 'cannot start: no node has enough free cpu',
+    field: 'spec.containers.1.resources',
   },
   { name: 'a program that crashes', ...crashing, last: ended(3), what: 'keeps crashing with exit code 3' },
   {
@@ -441,4 +462,11 @@ void t.test('a sidecar that was stopped with its pod is not blamed for the failu
     const [problem] = await problemsIn([finished(sidecarCode, 3)]);
     t.hasStrict(problem?.cause, { what: 'has failed with exit code 3', log: { container: 'app-0' } });
   }
+});
+
+void t.test('fieldInTemplate skips the volumes that a StatefulSet adds for its claims', async (t) => {
+  const set = { spec: { template: {}, volumeClaimTemplates: [{}] } };
+  t.equal(fieldInTemplate(set, 'spec.volumes.0'), 'spec.volumeClaimTemplates');
+  t.equal(fieldInTemplate(set, 'spec.volumes.1.secret'), 'spec.template.spec.volumes.0.secret');
+  t.equal(fieldInTemplate({ spec: { template: {} } }, 'spec.volumes.1'), 'spec.template.spec.volumes.1');
 });

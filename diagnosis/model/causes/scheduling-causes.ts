@@ -2,12 +2,13 @@ import { nodeSelectionOf } from '../../../api/pods/node-selection.ts';
 import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
-import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import type { Container, Node, Pod } from '../../../api/types/core-v1.ts';
 import { bad, causeByRules, guess, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { gangCause, refusalOf } from './gang-cause.ts';
+import { containersIn } from './spec-references.ts';
 
 /** A running scheduler binds a new pod, or marks it unschedulable, within this time. */
 const answerMsMax = 10_000;
@@ -115,8 +116,9 @@ function resourceCause(pod: Pod, resource: string, nodes: readonly Node[]): Caus
   const wanted = podRequests(pod)[resource] ?? 0;
   const most = Math.max(0, ...nodes.map(({ status }) => amountOf(resource, status?.allocatable?.[resource] ?? '0')));
   const why = `It requests ${amountText(resource, wanted)}.`;
-  const index = pod.spec?.containers.findIndex(({ resources }) => resources?.requests?.[resource] !== undefined) ?? -1;
-  const more = { field: index < 0 ? 'spec' : `spec.containers.${index}.resources` };
+  const requestOf = ({ resources }: Container): number => amountOf(resource, resources?.requests?.[resource] ?? '0');
+  const [largest, path] = containersIn(pod.spec).sort(([a], [b]) => requestOf(b) - requestOf(a))[0] ?? [];
+  const more = { field: largest && requestOf(largest) > 0 ? `${path}.resources` : 'spec' };
   if (nodes.length === 0 || wanted <= most)
     return bad(
       `${effect}no node has enough free ${resource}`,
