@@ -64,8 +64,8 @@ export const imageReasons: ReadonlySet<string> = new Set([
 export function imageCause(pod: Pod, image: string, field: string, status: string, cluster: ClusterView): Cause {
   const pull = cluster.events(pod).findLast(({ message }) => message.startsWith(`Failed to pull image "${image}"`));
   const why = pull?.message ?? status;
-  // remove the image's name, so that a word in it, such as `timeout`, cannot match a rule
-  const said = `${status} ${why}`.replaceAll(image, '');
+  // remove the image's URL and name, so that a word in them, such as `timeout`, cannot match a rule
+  const said = `${status} ${why}`.replaceAll(/\/v2\/\S+/g, '').replaceAll(image, '');
   const cause =
     causeByRules(pullRules, 'cannot start: ', said) ??
     bad('cannot start: its image cannot be pulled', why, guess(`Check the name of the image. ${loadAdvice}`));

@@ -83,6 +83,12 @@ const cases: readonly Case[] = [
     what: 'cannot start: its image is not on the node, and its registry does not answer',
   },
   {
+    name: 'an unreachable registry, and an image whose name sounds like an error',
+    container: { image: 'shop/authentication:1' },
+    state: waiting('ErrImagePull', 'Head "https://shop/v2/authentication/manifests/1": no such host'),
+    what: 'cannot start: its image is not on the node, and its registry does not answer',
+  },
+  {
     name: 'a missing ConfigMap',
     container: { envFrom: [{ secretRef: { name: 'other' } }, { configMapRef: { name: 'settings' } }] },
     state: waiting('CreateContainerConfigError', 'configmap "settings" not found'),
