@@ -476,3 +476,20 @@ void t.test('fieldInTemplate skips the volumes that a StatefulSet adds for its c
   t.equal(fieldInTemplate(set, 'spec.volumes.1.secret'), 'spec.template.spec.volumes.0.secret');
   t.equal(fieldInTemplate({ spec: { template: {} } }, 'spec.volumes.1'), 'spec.template.spec.volumes.1');
 });
+
+void t.test('a deleted claim names its user, whichever pod of a workload that is', async (t) => {
+  const pods = [0, 1].map((i) =>
+    objectOf('v1/Pod', `db-${i}`, {
+      ...healthy(),
+      metadata: ownedBy('Database', 'db'),
+      spec: {
+        ...healthy().spec,
+        nodeName: 'n1',
+        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${i}` } }],
+      },
+    }),
+  );
+  const metadata = { deletionTimestamp: longAgo, finalizers: ['kubernetes.io/pvc-protection'] };
+  const [problem] = await problemsIn([...pods, objectOf('v1/PersistentVolumeClaim', 'data-1', { metadata })]);
+  t.equal(problem?.cause.why, 'It is kept while pods mount it: db-1.');
+});

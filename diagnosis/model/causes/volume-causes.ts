@@ -1,4 +1,3 @@
-import { everything } from '../../../api/meta/labels.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
@@ -157,9 +156,8 @@ export const podClaimCause = (pod: Pod, cluster: ClusterView): Cause | undefined
 
 /** Returns the names of the workloads whose pods use a claim. */
 export const usersOf = (claim: PersistentVolumeClaim, cluster: ClusterView): string[] =>
-  cluster
-    .pods(namespaceOf(claim), everything)
-    .filter((pod) => claimNamesOf(pod).includes(nameOf(claim)))
+  listOf<Pod>(cluster, 'pods', namespaceOf(claim))
+    .filter((pod) => pod.spec?.nodeName && claimNamesOf(pod).includes(nameOf(claim)))
     .map((pod) => cluster.rootOf(pod).name);
 
 const mountRules: readonly Rule[] = [
