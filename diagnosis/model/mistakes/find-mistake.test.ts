@@ -299,3 +299,9 @@ void t.test('a crash loop’s `since` is the pod’s start, and its log excerpt 
     t.strictSame([finding?.since, lines.length, lines[0], lines.at(-1)], [ago(600), 10, 'TypeError: x', 'bye']);
   }
 });
+
+void t.test('a probe that runs a command is not said to connect to a port', async (t) => {
+  const container = { ports: [{ containerPort: 80 }], readinessProbe: { exec: { command: ['check'] } } };
+  const [finding] = await findingsOf({ ...probed('listening on port 3000'), container });
+  t.equal(finding?.why, 'Readiness probe failed: connection refused');
+});

@@ -14,7 +14,7 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
   const kind = (['startup', 'liveness', 'readiness'] as const).find((each) => failure.toLowerCase().startsWith(each));
   const { httpGet, tcpSocket, grpc } = (kind && container[`${kind}Probe`]) ?? {};
   const asked = (httpGet ?? tcpSocket ?? grpc)?.port;
-  const port = container.ports?.find(({ name }) => name === asked)?.containerPort ?? asked;
+  const port = container.ports?.find(({ name }) => name && name === asked)?.containerPort ?? asked;
   if (listeners[0] === undefined || typeof port !== 'number' || !/refused/i.test(failure)) return [];
   const hosts = listeners.filter((listener) => listener.port === port).map(({ host }) => host);
   const field = `${path}.${kind}Probe`;
