@@ -94,6 +94,9 @@ export async function lastLines(
   const text = await client
     .request<unknown>('GET', path, undefined, timeoutSignal(logTimeoutMs), '*/*')
     .catch(() => '');
+  // `limitBytes` cuts off the newest lines, which matter most
+  if (count > 1 && typeof text === 'string' && Buffer.byteLength(text) >= logBytesMax)
+    return lastLines(client, pod, { container, previous }, Math.ceil(count / 4));
   return (typeof text === 'string' ? text : JSON.stringify(text ?? '')).split('\n').filter(Boolean);
 }
 
