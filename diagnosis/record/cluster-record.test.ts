@@ -153,3 +153,15 @@ void t.test('the record tracks adoption and orphaning, even if the owner referen
     t.strictSame(podsOwnedBy(record, { kind, namespace: 'shop', name }), []);
   }
 });
+
+void t.test('an object keeps its newest events, in whatever order they arrive', async (t) => {
+  const random = seededRandom(1);
+  const { record } = recordAt();
+  const times = Array.from({ length: 60 }, () => new Date(startMs + random.below(3600) * 1000).toISOString());
+  for (const [i, lastTimestamp] of times.entries())
+    record.putEvent({ metadata: { uid: `${i}` }, involvedObject: { uid: 'web' }, lastTimestamp } as AnyObject);
+  t.strictSame(
+    record.events.about('web').map(({ lastAt }) => lastAt),
+    times.sort().slice(-20),
+  );
+});

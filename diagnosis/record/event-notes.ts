@@ -24,8 +24,7 @@ export class EventNotes {
   readonly #versions = new WeakMap<Map<string, EventNote>, number>();
   #lastVersion = 0;
 
-  /** Stores an event, and returns the uid of the object that it is about. */
-  put(event: AnyObject): string {
+  put(event: AnyObject): void {
     const { involvedObject, reason = '', message = '', type, series, source, metadata } = event as ApiEvent;
     const { count = 1, lastTimestamp, eventTime, reportingComponent = '' } = event as ApiEvent;
     const uid = involvedObject?.uid ?? '';
@@ -46,9 +45,11 @@ export class EventNotes {
       container,
     });
     this.#versions.set(notes, ++this.#lastVersion);
-    if (notes.size > notesMaxEach) notes.delete(notes.keys().next().value ?? '');
+    if (notes.size > notesMaxEach) {
+      const [oldest] = [...notes].reduce((a, b) => (b[1].lastAt < a[1].lastAt ? b : a));
+      notes.delete(oldest);
+    }
     if (this.#byObject.size > objectsMax) this.#byObject.delete(this.#byObject.keys().next().value ?? '');
-    return uid;
   }
 
   /** Returns a number that changes with each event about the object. */
