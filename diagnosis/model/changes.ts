@@ -40,6 +40,11 @@ export interface ChangeList {
 /** The field managers of the cluster's own components. Their writes are reactions to other changes. */
 const ownPrograms = /^(kube-(controller-manager|scheduler)|kubelet|cloud-controller-manager|kuorum-.+)$/;
 
-/** True if a user or an external program made the change, rather than the cluster reacting to another change. */
-export const isIntended = (differences: readonly Difference[]): boolean =>
-  differences.some(({ path, by }) => !path.startsWith('status') && !ownPrograms.test(by ?? ''));
+/**
+ * True if a user or an external program made the change. Removed fields, a pod's node and the time of a deletion have
+ * no field manager. They count as the cluster's own work if the object has an owner.
+ */
+export const isIntended = (differences: readonly Difference[], hasOwner: boolean): boolean =>
+  differences.some(
+    ({ path, by }) => !path.startsWith('status') && (by === undefined ? !hasOwner : !ownPrograms.test(by)),
+  );

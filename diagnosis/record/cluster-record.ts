@@ -331,7 +331,13 @@ export class ClusterRecord {
     // do not format the values, because only the paths matter here
     const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
     if (differences.length > 0) {
-      this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences), atMs);
+      this.#note(
+        known,
+        'changed',
+        packWithDictionary(old, text),
+        isIntended(differences, known.owners.length > 0),
+        atMs,
+      );
       return;
     }
     // A heartbeat-only update is not recorded as a change, but it replaces the newest version. That version is the
