@@ -23,20 +23,18 @@ export interface Difference {
 
 const differencesMax = 100;
 const textMax = 600;
+const contextMax = 100;
 /** Fields that are left out of a diff, because they change with every write or only record a heartbeat or a probe. */
 const silentFields =
   /^(metadata\.(resourceVersion|managedFields|generation|uid|selfLink)|status\.observedGeneration)\b|\.(lastHeartbeatTime|lastProbeTime|lastUpdateTime|observedGeneration)$|last-applied-configuration/;
 
 type Value = unknown;
 
-/** Returns the field that identifies the items of a list: `name` for containers, `type` for conditions. */
-function keyOf(items: readonly Value[]): string | undefined {
-  const all = items.filter(isObject);
-  if (all.length !== items.length || all.length === 0) return undefined;
-  return ['name', 'type', 'containerPort', 'port', 'ip', 'uid', 'key'].find(
-    (key) => new Set(all.map((item) => item[key])).size === all.length && all.every((item) => item[key] !== undefined),
+/** Returns the field that identifies the items in each of the lists: `name` for containers, `type` for conditions. */
+const keyOf = (...lists: (readonly Value[])[]): string | undefined =>
+  ['name', 'type', 'containerPort', 'port', 'ip', 'uid', 'key'].find((key) =>
+    lists.every((items) => new Set(items.filter(isObject).flatMap((item) => item[key] ?? [])).size === items.length),
   );
-}
 
 /** Formats a value for display. Maps and lists become YAML with a trailing line break. */
 function yamlValue(value: Value): string {
@@ -49,6 +47,14 @@ function yamlValue(value: Value): string {
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
 }
 
+/** Cuts the common start off two long strings, so that their first difference is within `textMax`. */
+function fromFirstDifference(before: Value, after: Value): readonly Value[] {
+  if (typeof before !== 'string' || typeof after !== 'string') return [before, after];
+  let same = 0;
+  while (same < before.length && before[same] === after[same]) same++;
+  return [before, after].map((text) => (same < textMax - contextMax ? text : `…${text.slice(same - contextMax)}`));
+}
+
 export const pathText = (steps: readonly Step[]): string =>
   steps
     .map(({ field, item, index }) => (field === undefined ? `[${item ?? index}]` : `.${field}`))
@@ -58,19 +64,23 @@ export const pathText = (steps: readonly Step[]): string =>
 type Report = (steps: readonly Step[], before: Value, after: Value) => void;
 
 function compareLists(before: readonly Value[], after: readonly Value[], steps: readonly Step[], report: Report): void {
-  const key = keyOf([...before, ...after].length > 0 && before.length > 0 ? before : after);
-  if (key === undefined || (after.length > 0 && keyOf(after) === undefined)) {
+  const key = keyOf(before, after);
+  if (key === undefined) {
     const length = Math.max(before.length, after.length);
     for (let index = 0; index < length; index++) compare(before[index], after[index], [...steps, { index }], report);
     return;
   }
   const nameOf = (item: Value): string => String((item as Record<string, Value>)[key]);
   const old = new Map(before.map((item) => [nameOf(item), item]));
+  const order = after.map(nameOf).filter((name) => old.has(name));
   for (const item of after) {
     compare(old.get(nameOf(item)), item, [...steps, { item: nameOf(item) }], report);
     old.delete(nameOf(item));
   }
   for (const [item, value] of old) report([...steps, { item }], value, undefined);
+  // the order matters in lists such as `env` and `initContainers`, but not in a status
+  const oldOrder = before.map(nameOf).filter((name) => !old.has(name));
+  if (steps[0]?.field !== 'status') compare(oldOrder.join(', '), order.join(', '), steps, report);
 }
 
 function compare(before: Value, after: Value, steps: readonly Step[], report: Report): void {
@@ -122,9 +132,10 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
 /** Returns the fields that differ, with status fields last. Skips fields that change with every write. */
 export function differencesOf(before: AnyObject, after: AnyObject, textOf = yamlValue): Difference[] {
   const found: Difference[] = [];
-  compare(before, after, [], (steps, old, now) => {
+  compare(before, after, [], (steps, ...values) => {
     const path = pathText(steps);
     if (found.length >= differencesMax || silentFields.test(path)) return;
+    const [old, now] = fromFirstDifference(...values);
     found.push({
       path,
       ...(old !== undefined && { before: textOf(old) }),
