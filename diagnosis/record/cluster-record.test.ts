@@ -178,3 +178,11 @@ void t.test('a change without a field manager is not intended if the object has 
   t.equal(isIntended(owned, { managedFields: [{ manager: 'kubectl-edit', fieldsV1: { 'f:spec': {} } }] }), true);
   t.equal(isIntended({}), true);
 });
+
+void t.test('a node has the events of its kubelet, which lack the uid of the node', async (t) => {
+  const { record } = recordAt();
+  for (const [i, uid] of [undefined, 'n1', 'uid-n1'].entries())
+    record.putEvent({ metadata: { uid: `${i}` }, involvedObject: { kind: 'Node', name: 'n1', uid } } as AnyObject);
+  record.putListed('nodes', [{ kind: 'Node', metadata: { name: 'n1', uid: 'uid-n1' } }]);
+  t.equal(record.events.about('uid-n1').length, 3);
+});

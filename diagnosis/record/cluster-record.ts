@@ -91,7 +91,7 @@ function joinPast(object: Recorded, past: Recorded): void {
  * so the oldest changes can be dropped at any time.
  */
 export class ClusterRecord {
-  readonly events = new EventNotes();
+  readonly events: EventNotes = new EventNotes((uid) => this.#objects.get(uid)?.link);
   readonly #clock: Clock;
   readonly #objects = new Map<string, Recorded>();
   readonly #byKind = new Map<string, Map<string, Recorded>>();

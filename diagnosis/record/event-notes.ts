@@ -1,12 +1,13 @@
+import type { ObjectReference } from '../../api/types/core-v1.ts';
 import type { EventNote } from '../model/causes/cause.ts';
-import type { AnyObject } from '../model/object.ts';
+import type { AnyObject, ObjectLink } from '../model/object.ts';
 
 const notesMaxEach = 20;
 const objectsMax = 5000;
 const messageMax = 2000;
 
 interface ApiEvent extends AnyObject {
-  readonly involvedObject?: { readonly uid?: string; readonly fieldPath?: string };
+  readonly involvedObject?: ObjectReference;
   readonly reason?: string;
   readonly message?: string;
   readonly type?: string;
@@ -18,22 +19,34 @@ interface ApiEvent extends AnyObject {
   readonly reportingComponent?: string;
 }
 
+/** Kubernetes' kubelet omits the uid in events about its node, so the events of a node are kept under its name. */
+const keyOf = ({ kind, name, namespace, uid = '' }: ObjectReference = {}): string =>
+  kind === 'Node' && !namespace ? `Node/${name}` : uid;
+
 /** Keeps each object's most recent Events, oldest first, even after the API server has deleted them. */
 export class EventNotes {
   readonly #byObject = new Map<string, Map<string, EventNote>>();
   readonly #versions = new WeakMap<Map<string, EventNote>, number>();
+  readonly #notesOf: (uid: string) => Map<string, EventNote> | undefined;
   #lastVersion = 0;
+
+  constructor(linkOf: (uid: string) => ObjectLink | undefined) {
+    this.#notesOf = (uid) => {
+      const link = linkOf(uid);
+      return this.#byObject.get(link?.kind === 'nodes' ? keyOf({ kind: 'Node', name: link.name }) : uid);
+    };
+  }
 
   put(event: AnyObject): void {
     const { involvedObject, reason = '', message = '', type, series, source, metadata } = event as ApiEvent;
     const { count = 1, lastTimestamp, eventTime, reportingComponent = '' } = event as ApiEvent;
-    const uid = involvedObject?.uid ?? '';
-    const notes = this.#byObject.get(uid) ?? new Map<string, EventNote>();
+    const key = keyOf(involvedObject);
+    const notes = this.#byObject.get(key) ?? new Map<string, EventNote>();
     const id = metadata?.uid ?? '';
     const container = /\{(.+)\}$/.exec(involvedObject?.fieldPath ?? '')?.[1];
     // move the object to the end of the map, so that the least recently updated object is evicted first
-    this.#byObject.delete(uid);
-    this.#byObject.set(uid, notes);
+    this.#byObject.delete(key);
+    this.#byObject.set(key, notes);
     notes.delete(id);
     notes.set(id, {
       reason,
@@ -54,17 +67,17 @@ export class EventNotes {
 
   /** Returns a number that changes with each event about the object. */
   versionOf(uid: string): number {
-    const notes = this.#byObject.get(uid);
+    const notes = this.#notesOf(uid);
     return (notes && this.#versions.get(notes)) ?? 0;
   }
 
   warnsAbout(uid: string): boolean {
-    for (const { isWarning } of this.#byObject.get(uid)?.values() ?? []) if (isWarning) return true;
+    for (const { isWarning } of this.#notesOf(uid)?.values() ?? []) if (isWarning) return true;
     return false;
   }
 
   about(uid: string, atMs = Infinity): EventNote[] {
-    const notes = [...(this.#byObject.get(uid)?.values() ?? [])];
+    const notes = [...(this.#notesOf(uid)?.values() ?? [])];
     const known = atMs === Infinity ? notes : notes.filter(({ lastAt }) => Date.parse(lastAt) <= atMs);
     return known.sort((a, b) => a.lastAt.localeCompare(b.lastAt));
   }
