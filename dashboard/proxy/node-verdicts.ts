@@ -8,6 +8,7 @@ import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
 import type { NodeVerdict } from '../../diagnosis/model/evidence.ts';
 import { refusalText } from '../../diagnosis/model/causes/scheduling-causes.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { objectsAt } from '../../diagnosis/record/past.ts';
 import { recordLister } from './record/record-lister.ts';
 
 /** The number of pods to read before yielding to the event loop. */
@@ -23,7 +24,7 @@ async function clusterOf(record: ClusterRecord, atMs: number): Promise<ClusterCa
   const cache = new ClusterCache(clusterListers(lister));
   for (const node of lister(nodes).list()) cache.setNode(node);
   let count = 0;
-  for (const object of record.ofKind('pods')) {
+  for (const object of objectsAt(record, 'pods', '', atMs)) {
     if (++count % sliceObjects === 0) await nextTurn();
     const pod = record.versionAt(object, atMs) as Pod | undefined;
     if (pod?.spec?.nodeName) cache.setPod(pod);

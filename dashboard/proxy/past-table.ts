@@ -1,7 +1,7 @@
 import { rfc3339 } from '../../base/clock.ts';
-import { briefOf } from '../../diagnosis/model/brief.ts';
 import type { TableRow } from '../model/tables.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { briefAt, objectsAt } from '../../diagnosis/record/past.ts';
 import type { TableSource } from './table-list.ts';
 
 const columns = [
@@ -13,13 +13,9 @@ const columns = [
 /** Builds a table of a kind's objects at `atMs` from the recorded history, because the API serves only the present. */
 export function pastTable(record: ClusterRecord, kind: string, namespace: string, atMs: number): TableSource {
   const rows = new Map<string, TableRow>();
-  for (const recorded of record.objects.values()) {
-    const { link, createdMs, brief, lastChange, isDeleted } = recorded;
-    if (link.kind !== kind || (namespace !== '' && link.namespace !== namespace) || createdMs > atMs) continue;
-    const isSame = (lastChange?.atMs ?? 0) <= atMs;
-    const object = isSame ? undefined : record.versionAt(recorded, atMs);
-    if (isSame ? isDeleted : object === undefined) continue;
-    const { text } = object === undefined ? brief : briefOf(object);
+  for (const recorded of objectsAt(record, kind, namespace, atMs)) {
+    const { link, createdMs } = recorded;
+    const text = briefAt(record, recorded, atMs)?.text ?? '';
     const { uid, name } = link;
     rows.set(uid, { uid, name, namespace: link.namespace, cells: [name, text, rfc3339(createdMs)] });
   }

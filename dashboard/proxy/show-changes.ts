@@ -16,7 +16,7 @@ function viewOf(record: ClusterRecord, change: Change): ChangeView {
   const shown = after ?? before;
   return {
     id: change.id,
-    at: rfc3339(change.atMs),
+    at: new Date(change.atMs).toISOString(),
     type: change.type,
     link: change.object.link,
     differences: before !== undefined && after !== undefined ? differencesOf(before, after) : [],

@@ -13,6 +13,7 @@ import { WakeSignal } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
 import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
+import { briefAt, namedAt } from '../../diagnosis/record/past.ts';
 import { hideSecrets } from '../../diagnosis/record/hide-secrets.ts';
 import { RecordView } from '../../diagnosis/record/record-view.ts';
 import type { HasAllObjects } from '../../diagnosis/record/record-view.ts';
@@ -40,13 +41,16 @@ interface Below {
 }
 
 /** Adds an object's descendants: first those that need attention, and then the newest. */
-function addBelow(record: ClusterRecord, uid: string, below: Below, depth = 1): Below {
-  const owned = record.ownedBy(uid).filter((child) => !child.isDeleted && isWorthShowing(child));
+function addBelow(record: ClusterRecord, uid: string, atMs: number, below: Below, depth = 1): Below {
+  const owned = record.ownedBy(uid).flatMap((child) => {
+    const brief = briefAt(record, child, atMs);
+    return brief === undefined ? [] : [{ ...child, brief }].filter(isWorthShowing);
+  });
   owned.sort((a, b) => levelRanks[a.brief.level] - levelRanks[b.brief.level] || b.createdMs - a.createdMs);
   for (const child of owned) {
     below.childCount++;
     if (below.children.length < relativesMax) below.children.push(relativeOf(child, depth));
-    if (depth < depthMax) addBelow(record, child.link.uid, below, depth + 1);
+    if (depth < depthMax) addBelow(record, child.link.uid, atMs, below, depth + 1);
   }
   return below;
 }
@@ -96,7 +100,7 @@ function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: n
   const { kind, uid } = view.link;
   const recorded = record.objects.get(uid);
   const object = recorded && record.versionAt(recorded, atMs);
-  const below = addBelow(record, uid, { children: [], childCount: 0 });
+  const below = addBelow(record, uid, atMs, { children: [], childCount: 0 });
   return {
     ...view,
     ...below,
@@ -112,14 +116,9 @@ function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: n
 
 /** Returns the view of an object at a past moment, from the history in the ClusterRecord. */
 function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectView {
-  const { record } = others;
-  for (const recorded of record.objects.values()) {
-    const { kind, namespace, name } = recorded.link;
-    if (kind !== request.kind || namespace !== request.namespace || name !== request.name) continue;
-    const object = record.versionAt(recorded, atMs);
-    if (object !== undefined) return withOthers(ownView(object, request), others, atMs);
-  }
-  return missing;
+  const recorded = namedAt(others.record, request, atMs);
+  const object = recorded && others.record.versionAt(recorded, atMs);
+  return object === undefined ? missing : withOthers(ownView(object, request), others, atMs);
 }
 
 /**

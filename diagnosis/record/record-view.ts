@@ -5,6 +5,7 @@ import { nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
 import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
+import { namedAt, objectsAt } from './past.ts';
 
 /** Says whether the ClusterRecord has all objects of a kind in a namespace; '' means all namespaces. */
 export type HasAllObjects = (kind: string, namespace: string) => boolean;
@@ -52,9 +53,9 @@ export class RecordView implements ClusterView {
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
   get<T>(kind: string, namespace: string, name: string): T | undefined {
     this.read.add(kind);
-    const recorded = this.#record.named({ kind, namespace, name });
+    const recorded = namedAt(this.#record, { kind, namespace, name }, this.#atMs);
     if (recorded === undefined) return undefined;
-    const key = `${recorded.link.uid} ${recorded.version} ${recorded.isDeleted}`;
+    const key = `${recorded.link.uid} ${recorded.version}`;
     if (!this.#unpacked.has(key)) this.#unpacked.set(key, this.#record.versionAt(recorded, this.#atMs));
     return this.#unpacked.get(key) as T | undefined;
   }
@@ -90,12 +91,6 @@ export class RecordView implements ClusterView {
 
   #ofKind(kind: string, namespace: string): Recorded[] {
     this.read.add(kind);
-    const found: Recorded[] = [];
-    for (const recorded of this.#record.ofKind(kind)) {
-      const { link, isDeleted, lastChange, createdMs } = recorded;
-      const exists = createdMs <= this.#atMs && !(isDeleted && (lastChange?.atMs ?? 0) <= this.#atMs);
-      if (exists && (namespace === '' || link.namespace === namespace)) found.push(recorded);
-    }
-    return found;
+    return objectsAt(this.#record, kind, namespace, this.#atMs);
   }
 }

@@ -1,0 +1,36 @@
+import { briefOf } from '../model/brief.ts';
+import type { Brief } from '../model/brief.ts';
+import type { ClusterRecord, Recorded } from './cluster-record.ts';
+
+function existsAt({ createdMs, isDeleted, lastChange }: Recorded, atMs: number): boolean {
+  let exists = !isDeleted;
+  for (let change = lastChange; change !== undefined && change.atMs > atMs; change = change.older)
+    exists = change.type !== 'created';
+  return exists && createdMs <= atMs;
+}
+
+/** Returns the objects of a kind at `atMs`, which is Infinity for the present. `namespace` is '' for all. */
+export function objectsAt(record: ClusterRecord, kind: string, namespace: string, atMs: number): Recorded[] {
+  // `ofKind` has only the newest object of each name
+  return [...(atMs === Infinity ? record.ofKind(kind) : record.objects.values())].filter(
+    (each) =>
+      each.link.kind === kind && (namespace === '' || each.link.namespace === namespace) && existsAt(each, atMs),
+  );
+}
+
+/** Returns the object that had this name at `atMs`. */
+export function namedAt(
+  record: ClusterRecord,
+  link: Omit<Recorded['link'], 'uid'>,
+  atMs: number,
+): Recorded | undefined {
+  const newest = record.named(link);
+  if (newest === undefined || existsAt(newest, atMs)) return newest;
+  return objectsAt(record, link.kind, link.namespace, atMs).find((each) => each.link.name === link.name);
+}
+
+/** Returns the state of an object at `atMs`; undefined if it did not exist. */
+export function briefAt(record: ClusterRecord, recorded: Recorded, atMs: number): Brief | undefined {
+  if (!existsAt(recorded, atMs)) return undefined;
+  return (recorded.lastChange?.atMs ?? 0) <= atMs ? recorded.brief : briefOf(record.versionAt(recorded, atMs) ?? {});
+}
