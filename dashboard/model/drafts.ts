@@ -7,7 +7,8 @@ export interface ObjectRef {
 }
 
 export type DraftAction =
-  | { readonly type: 'edit'; readonly yaml: string }
+  /** `original` is the text that the editor began with */
+  | { readonly type: 'edit'; readonly yaml: string; readonly original?: string }
   | { readonly type: 'scale'; readonly replicas: number }
   /** a rolling restart of the pods */
   | { readonly type: 'restart' }

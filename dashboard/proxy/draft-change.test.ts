@@ -1,4 +1,5 @@
 import t from 'tap';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { ObjectRef } from '../model/drafts.ts';
@@ -6,7 +7,7 @@ import { openTab } from '../testing/open-tab.ts';
 
 const withLabel = (yaml: string): string => yaml.replace('metadata:\n', 'metadata:\n  labels: { added: label }\n');
 
-void t.test('an edit changes only what the user changed', async (t) => {
+void t.test('a change does only what the user asked for', async (t) => {
   const { admin, kubeconfig, stop } = await startTestServer();
   t.teardown(stop);
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
@@ -49,5 +50,47 @@ void t.test('an edit changes only what the user changed', async (t) => {
       data: { ...data, changed: 'bmV3' },
     });
     await t.rejects(edit(of, yaml), /cancel and edit it again/);
+  });
+
+  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const of = { kind: 'deployments.apps', namespace: 'default', name: 'web' };
+  const labels = { app: 'web' };
+  const revision = (n: string, more = {}) => ({
+    metadata: {
+      name: 'web',
+      annotations: { 'deployment.kubernetes.io/revision': n, 'kubernetes.io/change-cause': `v${n}` },
+      ...more,
+    },
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ name: 'web', image: `web:${n}` }] } },
+    },
+  });
+  await admin.request('POST', deployments, { body: revision('2') });
+  const stored = async () => (await admin.request('GET', `${deployments}/web`)).json as AnyObject;
+
+  await t.test('an edit conflicts with another edit, but not with a new status', async (t) => {
+    const original = await yamlOf(of);
+    const wish = { type: 'edit', original, yaml: withLabel(original) } as const;
+    await admin.request('PUT', `${deployments}/web/status`, { body: { ...(await stored()), status: { replicas: 1 } } });
+    await t.resolves(ask('draft', { of, wish, isDryRun: true }));
+    await ask('draft', { of, wish: { type: 'scale', replicas: 2 }, isDryRun: false });
+    await t.rejects(ask('draft', { of, wish, isDryRun: true }), /has been modified/);
+  });
+
+  await t.test('rollbacks and restarts work like those of kubectl', async (t) => {
+    const live = await stored();
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: live.metadata?.uid }];
+    await admin.request('POST', deployments.replace('deployments', 'replicasets'), {
+      body: revision('1', { ownerReferences }),
+    });
+    const { differences } = await ask('draft', { of, wish: { type: 'rollback' }, isDryRun: true });
+    t.strictSame(
+      differences.map(({ after }) => after),
+      ['v1', 'web:1'],
+    );
+    await admin.request('PUT', `${deployments}/web`, { body: { ...live, spec: { ...live.spec, paused: true } } });
+    for (const type of ['rollback', 'restart'] as const)
+      await t.rejects(ask('draft', { of, wish: { type }, isDryRun: true }), /is paused/);
   });
 });

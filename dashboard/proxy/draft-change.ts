@@ -1,10 +1,12 @@
 import { readYamlFile } from '../../api/codec/yaml.ts';
+import { lastAppliedAnnotation } from '../../api/meta/annotations.ts';
+import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { resourcePath } from '../../client/resources.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
-import type { DraftRequest, DraftAction } from '../model/drafts.ts';
+import type { DraftRequest } from '../model/drafts.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
 import { hideSecrets, restoreSecrets } from '../../diagnosis/record/hide-secrets.ts';
 import type { ApiAccess } from './api-access.ts';
@@ -17,15 +19,11 @@ const hashLabel = 'pod-template-hash';
 
 const revisionOf = ({ metadata }: AnyObject): number => Number(metadata?.annotations?.[revisionKey] ?? 0);
 
-interface Template {
-  readonly metadata?: {
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
-}
+/** A rollback keeps these annotations of the Deployment, and takes all others from the ReplicaSet. */
+const isKept = (key: string): boolean => key === lastAppliedAnnotation || key.startsWith('deployment.kubernetes.io/');
 
 /** Returns a copy of the Deployment with the pod template of its previous revision, like `kubectl rollout undo`. */
-export function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): AnyObject {
+function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): AnyObject {
   const own = sets.filter(({ metadata }) =>
     metadata?.ownerReferences?.some(({ uid }) => uid === deployment.metadata?.uid),
   );
@@ -35,14 +33,19 @@ export function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): A
   if (template === undefined) throw new UserError('there is no earlier revision');
   const labels = { ...template.metadata?.labels };
   delete labels[hashLabel];
+  const annotations = Object.fromEntries([
+    ...Object.entries(deployment.metadata?.annotations ?? {}).filter(([key]) => isKept(key)),
+    ...Object.entries(before?.metadata?.annotations ?? {}).filter(([key]) => !isKept(key)),
+  ]);
   return {
     ...deployment,
+    metadata: { ...deployment.metadata, annotations },
     spec: { ...deployment.spec, template: { ...template, metadata: { ...template.metadata, labels } } },
   };
 }
 
 function restarted(object: AnyObject): AnyObject {
-  const template = ((object as Deployment).spec?.template ?? {}) as Template;
+  const template = (object as Deployment).spec?.template ?? {};
   const annotations = {
     ...template.metadata?.annotations,
     'kubectl.kubernetes.io/restartedAt': rfc3339(systemClock.nowMs()),
@@ -53,7 +56,17 @@ function restarted(object: AnyObject): AnyObject {
   };
 }
 
-function edited(live: AnyObject, yaml: string): AnyObject {
+/** Copies the fields that a status update changes from `live`. */
+function withStatusOf(live: AnyObject, object: AnyObject): AnyObject {
+  const { resourceVersion, generation, managedFields } = live.metadata ?? {};
+  return {
+    ...object,
+    status: live.status,
+    metadata: { ...object.metadata, resourceVersion, generation, managedFields },
+  };
+}
+
+function edited(live: AnyObject, yaml: string, original = '{}'): AnyObject {
   let object: AnyObject | null;
   try {
     object = readYamlFile(yaml) as AnyObject | null;
@@ -64,17 +77,18 @@ function edited(live: AnyObject, yaml: string): AnyObject {
   if (object === null || name !== live.metadata?.name || namespace !== live.metadata?.namespace) {
     throw new UserError('the name and the namespace of an object cannot change; create another one instead');
   }
-  return restoreSecrets(object, live);
+  // a status update during the edit is no conflict, unless the user has edited the status too
+  const base = readYamlFile(original) as AnyObject;
+  const isCurrent =
+    deepEqual(withStatusOf(live, base), withStatusOf(live, live)) && deepEqual(base.status, object.status);
+  return restoreSecrets(isCurrent ? withStatusOf(live, object) : object, live);
 }
 
-async function wanted(
-  api: ApiAccess,
-  live: AnyObject,
-  { of, wish }: { of: DraftRequest['of']; wish: DraftAction },
-): Promise<AnyObject> {
-  if (wish.type === 'edit') return edited(live, wish.yaml);
-  if (wish.type === 'restart') return restarted(live);
+async function wanted(api: ApiAccess, live: AnyObject, { of, wish }: DraftRequest): Promise<AnyObject> {
+  if (wish.type === 'edit') return edited(live, wish.yaml, wish.original);
   if (wish.type === 'scale') return { ...live, spec: { ...live.spec, replicas: wish.replicas } };
+  if (live.spec?.['paused'] === true) throw new UserError('the Deployment is paused; resume it first');
+  if (wish.type === 'restart') return restarted(live);
   const path = await api.pathOf('replicasets.apps', of.namespace);
   const { items } = await api.client.request<{ items: readonly AnyObject[] }>('GET', path);
   return rolledBack(live, items);
