@@ -68,7 +68,7 @@ export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id
  * The fallback for users who may not list namespaces: selects the kubeconfig's namespace, usually their only one.
  */
 function onlyOwnNamespace({ code }: Failure): void {
-  if (code !== 403) return;
+  if (code !== 403 || namespaces.value.length > 0) return;
   const own = welcome.value?.namespace ?? 'default';
   namespaces.value = [own];
   if (namespace.value === '') changeQuery({ in: own });
@@ -84,4 +84,4 @@ export async function readKinds(): Promise<void> {
 }
 
 export const plural = ({ kind, resource }: KindInfo): string =>
-  kind.toLowerCase() === resource ? kind : `${kind.replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
+  kind.toLowerCase() === resource ? kind : `${kind.replace(/(?<![aeou])y$/, 'ie').replace(/(s|x|[cs]h)$/, '$1e')}s`;

@@ -59,6 +59,8 @@ function Page() {
 effect(() => {
   if (welcome.value !== undefined && isLive.value) void readKinds();
 });
+for (const type of ['focus', 'hashchange'])
+  addEventListener(type, () => connection.value === 'open' && void readKinds());
 followOutages();
 followProblems();
 listenToKeys();

@@ -19,10 +19,11 @@ interface ReviewProps {
   readonly view: ObjectView;
   readonly wish: DraftAction;
   readonly close: () => void;
+  readonly onApplied?: () => void;
 }
 
 /** Shows the result of a server-side dry run of a change, and applies the change after a click. */
-export function Review({ view: { link }, wish, close }: ReviewProps) {
+export function Review({ view: { link }, wish, close, onApplied = close }: ReviewProps) {
   const draft = useSignal<Draft | undefined>(undefined);
   const failure = useSignal('');
   const tried = useSignal('');
@@ -49,7 +50,7 @@ export function Review({ view: { link }, wish, close }: ReviewProps) {
           type="button"
           class="action main"
           disabled={draft.value === undefined || isNothing}
-          onClick={() => void send(false).then(close, fail)}
+          onClick={() => void send(false).then(onApplied, fail)}
         >
           Apply
         </button>

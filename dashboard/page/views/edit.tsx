@@ -11,11 +11,14 @@ export function EditView({ view }: { view: ObjectView }) {
   const box = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(undefined);
   const reviewed = useSignal<string | undefined>(undefined);
+  const original = useRef(view.yaml).current;
+  const endReview = (): void => void (reviewed.value = undefined);
+  const leave = (): void => changeQuery({ tab: '' });
   // create the editor only once, so that the user's text stays even if the object changes
   useEffect(() => {
     if (box.current === null) return undefined;
     const label = `YAML of ${view.link?.name ?? ''}. Press Escape and then Tab to leave`;
-    editor.current = yamlEditor(box.current, view.yaml, label);
+    editor.current = yamlEditor(box.current, original, label, endReview);
     editor.current.focus();
     return () => editor.current?.destroy();
   }, []);
@@ -29,17 +32,16 @@ export function EditView({ view }: { view: ObjectView }) {
           <button type="button" class="action main" onClick={review}>
             Review the change
           </button>
-          <button type="button" class="action" onClick={() => changeQuery({ tab: '' })}>
+          <button type="button" class="action" onClick={leave}>
             Cancel
           </button>
         </p>
       ) : (
         <Review
           view={view}
-          wish={{ type: 'edit', yaml: reviewed.value }}
-          close={() => {
-            reviewed.value = undefined;
-          }}
+          wish={{ type: 'edit', yaml: reviewed.value, original }}
+          close={endReview}
+          onApplied={leave}
         />
       )}
       <div class="text" ref={box} />

@@ -1,0 +1,76 @@
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { chromium } from 'playwright-core';
+import type { WebSocketRoute } from 'playwright-core';
+import t from 'tap';
+import { eventually } from '../testing/eventually.ts';
+import { findPeer, skipUnlessInstalled } from '../testing/peers.ts';
+import type { LogLine } from './model/log-lines.ts';
+import { linkPrefix } from './model/messages.ts';
+import type { FromPage, TopicName } from './model/messages.ts';
+
+t.setTimeout(300_000); // busy machines are slow
+
+const lineOf = (at: string, text: string): LogLine => ({ at, text, pod: 'web', container: 'app' });
+
+void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => {
+  const entryPoints = [fileURLToPath(new URL('page/main.tsx', import.meta.url))];
+  const { outputFiles } = await build({ entryPoints, bundle: true, write: false });
+  const browser = await chromium.launch({ executablePath: findPeer('chromium'), args: ['--no-sandbox'] });
+  t.teardown(() => browser.close());
+  const page = await browser.newPage({ timezoneId: 'Asia/Kolkata' });
+  const lines = [lineOf('2026-01-01T12:00:00.000000001Z', 'first')];
+  const lists = ['facts', 'tables', 'containers', 'conditions', 'events', 'owners', 'children'].map((name) => [
+    name,
+    [],
+  ]);
+  const answers: Partial<Record<TopicName, unknown>> = {
+    logs: { lines, failures: [] },
+    object: { link: { kind: 'pods' }, brief: { text: '' }, yaml: 'a', labels: {}, ...Object.fromEntries(lists) },
+    draft: { differences: [{ path: 'a' }] },
+  };
+  const sockets: WebSocketRoute[] = [];
+  let draft: unknown;
+  await page.route(/./, (route) => route.fulfill({ contentType: 'text/html', body: '<body></body>' }));
+  await page.routeWebSocket(/./, (socket) => {
+    sockets.push(socket);
+    socket.onMessage((text) => {
+      const message = JSON.parse(String(text)) as FromPage;
+      if (!('open' in message && message.open in answers)) return;
+      if (message.open === 'draft') draft = message.input;
+      socket.send(JSON.stringify({ id: message.id, value: answers[message.open] }));
+    });
+    socket.send(JSON.stringify({ welcome: { key: 'k' } }));
+  });
+  await page.goto(`http://localhost/#${linkPrefix}secret`);
+  await page.addScriptTag({ content: outputFiles[0]?.text });
+  const click = (name: string) => page.getByRole('button', { name }).click();
+
+  await t.test('the logs use local time, and repeat no line after a reconnect', async (t) => {
+    await page.evaluate("location.hash = '#/object/pods/shop/web?tab=logs'");
+    t.equal(await page.locator('time').textContent(), '17:30:00');
+    lines.push(lineOf('2026-01-01T12:00:01.000000001Z', 'second'));
+    await sockets[0]?.close();
+    const shown = page.locator('.lines span');
+    await eventually('each line is shown once', async () => (await shown.allTextContents()).join() === 'first,second');
+  });
+
+  await t.test('the editor applies the text that it shows, and then closes', async (t) => {
+    await click('Edit');
+    for (const text of ['b', 'c']) {
+      await page.locator('.cm-content').fill(text);
+      await click('Review the change');
+    }
+    await click('Apply');
+    await page.locator('.edit').waitFor({ state: 'detached' });
+    t.hasStrict(draft, { wish: { yaml: 'c', original: 'a' }, isDryRun: false });
+  });
+
+  await t.test('new namespaces and kinds appear without a reload', async (t) => {
+    answers.kinds = ['Gateway', 'Policy', 'Mailbox'].map((kind) => ({ id: kind, kind, isCustom: true }));
+    answers.namespaces = ['fresh'];
+    await page.evaluate("location.hash = '#/'");
+    await page.locator('option', { hasText: 'fresh' }).waitFor({ state: 'attached' });
+    t.strictSame(await page.locator('nav section a').allTextContents(), ['Gateways', 'Policies', 'Mailboxes']);
+  });
+});
