@@ -27,3 +27,19 @@ void t.test('isSelector distinguishes label selectors from search words', (t) =>
   for (const text of ['', 'web', 'web 9', 'in progress']) t.notOk(isSelector(text), text);
   t.end();
 });
+
+void t.test('arrangeRows sorts durations and sizes by their value', async (t) => {
+  for (const sorted of [
+    ['45s', '119s', '2m5s', '59m', '3h', '2d1h'],
+    ['900Ki', '500Mi', '1G', '1Gi', '1536Mi', '1Ti'],
+  ]) {
+    const arranged = arrangeRows(
+      sorted.toReversed().map((cell) => row('a', 'x', cell)),
+      { filter: '', sortBy: 1 },
+    );
+    t.strictSame(
+      arranged.map(({ cells }) => cells[1]),
+      sorted,
+    );
+  }
+});

@@ -1,3 +1,4 @@
+import { parseQuantity } from '../../api/meta/quantity.ts';
 import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
 
 const numberDigits = 20;
@@ -8,6 +9,18 @@ const numberDigits = 20;
  */
 const orderKey = (text: string): string =>
   text.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(numberDigits, '0'));
+
+const unitSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400, y: 31_536_000 };
+
+/** Sizes such as `500Mi` and durations such as `2m5s` sort by their value. */
+function cellKey(text: string): number | string {
+  if (/^\d+(k|Ki|[MGTP]i?)$/.test(text)) return Number(parseQuantity(text).nano);
+  if (!/^(\d+[smhdy]){1,2}$/.test(text)) return orderKey(text);
+  return [...text.matchAll(/(\d+)(\D)/g)].reduce(
+    (sum, [, n, unit = '']) => sum + Number(n) * (unitSeconds[unit] ?? 0),
+    0,
+  );
+}
 
 const nameKeys = new WeakMap<TableRow, string>();
 function nameKeyOf(row: TableRow): string {
@@ -45,7 +58,7 @@ export function arrangeRows(
   // cache the sort keys, because most columns repeat a few values
   const keys = new Map<Cell, number | string>();
   const keyOf = (cell: Cell): number | string => {
-    const key = keys.get(cell) ?? (typeof cell === 'number' ? cell : orderKey(String(cell ?? '')));
+    const key = keys.get(cell) ?? (typeof cell === 'number' ? cell : cellKey(String(cell ?? '')));
     keys.set(cell, key);
     return key;
   };
