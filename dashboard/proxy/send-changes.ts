@@ -12,8 +12,6 @@ const quietMsMax = 3000;
 
 export interface View<T extends TopicName> {
   readonly read: (request: InputOf<T>) => ValueOf<T> | Promise<ValueOf<T>>;
-  /** selects the part of the value that is compared to decide whether to send it again; by default the whole value */
-  readonly essence?: (value: ValueOf<T>) => unknown;
   /** the polling interval, for values that can change even if the cached cluster state (`ClusterRecord`) does not */
   readonly againMs: number;
 }
@@ -22,7 +20,7 @@ export interface View<T extends TopicName> {
  * Calls `read` whenever the cached cluster state or the browser's request changes. Sends the result if it has changed.
  */
 export const sendChanges =
-  <T extends TopicName>(record: ClusterRecord, { read, essence = (all) => all, againMs }: View<T>): Handler<T> =>
+  <T extends TopicName>(record: ClusterRecord, { read, againMs }: View<T>): Handler<T> =>
   async (first, { signal, send, onMore }) => {
     const bell = new WakeSignal();
     let request = first;
@@ -37,7 +35,7 @@ export const sendChanges =
       while (!signal.aborted) {
         const began = systemClock.monotonicMs();
         const value = await read(request);
-        const text = JSON.stringify(essence(value));
+        const text = JSON.stringify(value);
         if (text !== sent) await send(value);
         sent = text;
         const tookMs = systemClock.monotonicMs() - began;

@@ -60,7 +60,6 @@ export function showProblems(
         ...(feed.inNamespace.has('pods') && { onlyNamespace: feed.namespace }),
       };
     },
-    essence: ({ problems, isReady, pods }) => [problems, isReady, pods],
     againMs: recheckMs,
   });
 }
