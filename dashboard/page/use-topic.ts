@@ -17,7 +17,7 @@ export interface Live<T extends TopicName> {
 /**
  * Subscribes to a topic while the component is shown.
  * A change of `input` updates the open subscription. A change of `id` resubscribes, and clears `value` and `failure`.
- * It also resubscribes after a failure that may pass, once the cluster answers.
+ * It also resubscribes after a temporary failure, once the cluster answers.
  */
 export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = ''): Live<T> {
   const value = useSignal<ValueOf<T> | undefined>(undefined);

@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
-import { WakeSignal } from './bell.ts';
+import { WakeSignal } from './wake-signal.ts';
 import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { LogLine, LogRequest } from '../model/log-lines.ts';
 import type { ApiAccess } from './api-access.ts';
-import { WakeSignal } from './bell.ts';
+import { WakeSignal } from './wake-signal.ts';
 import type { Exchange, Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { podsOwnedBy } from '../../diagnosis/record/pods-below.ts';
@@ -69,7 +69,7 @@ class LogReader {
         const isWanted = this.#request.container === '' || this.#request.container === container;
         if (!isWanted || this.#reading.has(id)) continue;
         if (this.#reading.size >= sourcesMax) {
-          this.#failures.set('', `Only ${sourcesMax} containers are shown. Choose a container or a pod to see others.`);
+          this.#failures.set('', `Only ${sourcesMax} containers are shown. Open a pod to see its logs.`);
           return;
         }
         this.#reading.add(id);

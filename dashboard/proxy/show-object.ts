@@ -9,7 +9,7 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
 import { levelRanks } from '../../diagnosis/model/state-words.ts';
 import type { ApiAccess } from './api-access.ts';
-import { WakeSignal } from './bell.ts';
+import { WakeSignal } from './wake-signal.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
 import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { TableRequest, TableRow, TableWindow } from '../model/tables.ts';
 import type { ApiAccess } from './api-access.ts';
-import { WakeSignal } from './bell.ts';
+import { WakeSignal } from './wake-signal.ts';
 import type { Handler } from './exchange.ts';
 import { arrangeRows, isSelector } from './row-order.ts';
 import { pastTable } from './past-table.ts';

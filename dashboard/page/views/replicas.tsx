@@ -18,7 +18,7 @@ const mebibytes = (bytes: number | null): string =>
 const actionWords: Readonly<Record<ReplicaAction, string>> = {
   kill: 'Kill',
   pause: 'Pause',
-  resume: 'Let it continue',
+  resume: 'Resume',
   start: 'Start',
   cut: 'Cut off',
   join: 'Connect again',
@@ -101,7 +101,7 @@ const Elections = ({ elections }: { elections: readonly Election[] }) => (
       <li key={`${at} ${term} ${leader}`}>
         <Age since={at} />
         <span>
-          {leader === '' ? 'No leader any more' : <b>{leader}</b>}
+          {leader === '' ? 'Leader lost' : <b>{leader}</b>}
           {leader !== '' && ` leads term ${term}`}
           <span class="quiet"> {reason}</span>
         </span>
@@ -113,7 +113,7 @@ const Elections = ({ elections }: { elections: readonly Election[] }) => (
 
 function sentence(replicas: readonly ReplicaView[]): string {
   const left = failuresLeft(replicas);
-  if (left < 0) return 'Too few replicas are there: the cluster cannot write.';
+  if (left < 0) return 'Too few replicas are up: the cluster cannot write.';
   if (left === 0) return 'The cluster works, but if one more replica fails, it cannot write.';
   return `The cluster keeps running if ${left === 1 ? 'any replica fails' : `any ${left} replicas fail`}.`;
 }

@@ -9,7 +9,7 @@ import { isFollowed, selectorOf } from '../../../diagnosis/record/recorded-kinds
 import type { KindInfo } from '../../../diagnosis/model/kinds.ts';
 import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
-import { WakeSignal } from '../bell.ts';
+import { WakeSignal } from '../wake-signal.ts';
 import { followList } from '../follow-list.ts';
 import type { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
@@ -65,7 +65,7 @@ class KindFeed implements Follower<AnyObject> {
       const slice = items.slice(from, from + sliceObjects);
       for (const { uid = '', namespace = '', name = '' } of slice.map(({ metadata }) => metadata ?? {})) {
         this.#seen.add(uid);
-        // `complete` would not find an object whose name another one has taken
+        // remove a replaced object now, because `complete` sees only the newest object of each name
         const former = this.#record.named({ kind: this.#kind.id, namespace, name })?.link.uid;
         if (former !== undefined && former !== uid) this.#record.remove(former);
       }
@@ -257,7 +257,7 @@ export class RecordFeed implements FeedState {
     try {
       await follow('');
     } catch (error) {
-      // a permission that we have had may return, as when its binding is replaced
+      // retry a lost permission, because its binding may only be in the middle of a replacement
       if (feed.isListed && systemClock.monotonicMs() - startedMs > retryMs)
         throw new Error('lost access', { cause: error });
       if (!isForbidden(error) || !kind.isNamespaced) throw error;
