@@ -10,3 +10,7 @@ void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', asyn
 void t.test('storeAddress accepts spaces between endpoints, and a scheme in capitals', async (t) => {
   t.strictSame(storeAddress({ endpoints: 'h:1, HTTPS://h:2, ' }, '').endpoints, ['h:1', 'https://h:2']);
 });
+
+void t.test('storeAddress refuses a password without a user', async (t) => {
+  t.throws(() => storeAddress({ endpoints: 'h:1', password: 'x' }, ''), { message: /^--password needs --user$/ });
+});

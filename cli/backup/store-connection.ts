@@ -42,6 +42,7 @@ const callTimeoutMs = 10_000;
 const silenceMsMax = 30_000;
 
 function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
+  if (user === undefined && password !== undefined) throw new UserError('--password needs --user');
   if (user === undefined) return undefined;
   const colon = user.indexOf(':');
   if (password !== undefined) return { name: user, password };

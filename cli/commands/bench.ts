@@ -48,7 +48,6 @@ function checkCombination(flags: BenchFlags, isExternal: boolean): void {
   refuse(flags.only === 'api', ['against', 'killLeader'], 'is for the store, which --only api does not measure');
   const ofStore = ['cacert', 'cert', 'key', 'insecureSkipTlsVerify', 'user', 'password'] as const;
   refuse(flags.endpoints === undefined, ofStore, 'needs --endpoints');
-  refuse(flags.user === undefined, ['password'], 'needs --user');
   refuse((flags.kubeconfig ?? flags.context) === undefined, ['image'], 'needs --kubeconfig');
 }
 
