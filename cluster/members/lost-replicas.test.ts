@@ -5,9 +5,19 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Layout } from '../state/layout/layout.ts';
 import { beginStart } from '../plan/start/start-one.ts';
+import { logFileOf } from '../processes/processes.ts';
+import { fenceRefusal, saveFence } from './recovery-fence.ts';
 import { saveState } from '../state/layout/state.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
-import { checkMajorityLeft, lossText, lostReplicas, noteStarted, repairOf } from './lost-replicas.ts';
+import {
+  checkDamage,
+  checkMajorityLeft,
+  damageOf,
+  lossText,
+  lostReplicas,
+  noteStarted,
+  repairOf,
+} from './lost-replicas.ts';
 import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
@@ -110,3 +120,17 @@ for (const [name, replicas, removed, lost, isLeft] of majorities) {
     t.end();
   });
 }
+
+void t.test('replicas that a recovery has removed can be replaced only if they are a minority', async (t) => {
+  const layout = newCluster(t);
+  begin(layout, 1, 2, 3);
+  for (const dir of [layout.runDir, layout.logDir]) mkdirSync(dir, { recursive: true });
+  saveFence(layout, { clusterId: 'c', removed: ['a'] });
+  for (const [i, repair] of ['kuorum replace replica-1', 'kuorum recover', 'kuorum restore FILE'].entries()) {
+    const name = `replica-${i + 1}`;
+    writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify({ pid: process.pid, started: 'earlier' }));
+    writeFileSync(logFileOf(layout, name), `kuorum: ${fenceRefusal(layout, { clusterId: 'c', memberId: 'a' })}\n`);
+    t.equal(damageOf(layout, 'replica-1')?.repair, repair);
+    if (i > 0) t.throws(() => checkDamage(layout), /none can be replaced/);
+  }
+});

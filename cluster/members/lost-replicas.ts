@@ -80,10 +80,16 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
   );
 }
 
+const removedByRecovery = 'its data is that of a member that `kuorum recover` removed';
+
 /** For each voter that cannot start with its data, returns the cause. Writes nothing. */
 export function damagesOf(layout: Layout): Record<string, string> {
   const lost = lostReplicas(layout, everStarted(layout)).map(({ name }) => name);
-  const causeOf = (name: string) => (lost.includes(name) ? 'its data was lost' : notedDamageOf(layout, name));
+  const causeOf = (name: string): string | undefined => {
+    if (lost.includes(name)) return 'its data was lost';
+    const isFenced = stopReasonOf(layout, name)?.includes('removed by `kuorum recover`');
+    return notedDamageOf(layout, name) ?? (isFenced ? removedByRecovery : undefined);
+  };
   const causes = votersOf(layout).map((name) => [name, causeOf(name)] as const);
   return Object.fromEntries(causes.filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
@@ -100,10 +106,11 @@ export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
 
 /** Returns the command that repairs a damaged replica. Undefined if its next start repairs it automatically. */
 export function repairOf(layout: Layout, replica: string): string | undefined {
-  const broken = Object.keys(damagesOf(layout));
+  const damages = damagesOf(layout);
+  const broken = Object.keys(damages);
   const voters = votersOf(layout);
   if (costsMajority(broken, voters)) return broken.length < voters.length ? 'kuorum recover' : 'kuorum restore FILE';
-  return canHeal(layout) ? undefined : `kuorum replace ${replica}`;
+  return canHeal(layout) && damages[replica] !== removedByRecovery ? undefined : `kuorum replace ${replica}`;
 }
 
 /**
