@@ -2,6 +2,7 @@
  * The members that the last `kuorum recover` removed, in <data-dir>/recovered.json. Their own data does not record the
  * removal. If their disks return, they could form a majority, and acknowledge writes beside the recovered cluster.
  */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { Identity } from '../../store/etcd/state-machine/identity.ts';
@@ -19,6 +20,9 @@ const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'recovered.json');
 export function saveFence(layout: Layout, fence: Fence): void {
   writeWholeSync(fileOf(layout), `${JSON.stringify(fence)}\n`);
 }
+
+/** Call this for a new cluster: it gets the same IDs as a deleted one with the same name and ports. */
+export const removeFence = (layout: Layout): void => rmSync(fileOf(layout), { force: true });
 
 /** Returns why this member must not start; undefined if it may. */
 export function fenceRefusal(layout: Layout, { clusterId, memberId }: Identity): string | undefined {

@@ -6,7 +6,9 @@ import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { foundersOfData, storeFlagsOf } from '../state/layout/store-flags.ts';
+import { fenceRefusal, saveFence } from '../members/recovery-fence.ts';
 import { foundersOfLeftData } from './left-data.ts';
+import { performSteps, withRun } from './run.ts';
 
 const defaults = parseClusterConfig('', 'c');
 
@@ -71,6 +73,19 @@ void t.test("a member's data gives the number of founders, whatever size the clu
       const found = new Set(layouts.map((layout) => foundersOfData(layout, data)));
       t.strictSame([...found], [founders], `${kind}, ${founders} founders`);
       t.equal(foundersOfData(layoutOf({ ...defaults, name: 'other' }), data), undefined);
+    }
+  }
+});
+
+void t.test('a new cluster drops the recovered.json of a deleted one, but left data keeps it', async (t) => {
+  const folder = t.testdir({ deleted: {}, left: { 'replica-1': { raft: {} } } });
+  for (const name of ['deleted', 'left']) {
+    const layout = layoutOf({ ...defaults, dataDir: join(folder, name), replicas: 1 });
+    for (const isFirstStart of [true, false]) {
+      saveFence(layout, { clusterId: 'c', removed: ['a'] });
+      await withRun(layout, {}, (run) => performSteps([{ do: 'save', changed: undefined, origin: undefined }], run));
+      const mayStart = fenceRefusal(layout, { clusterId: 'c', memberId: 'a' }) === undefined;
+      t.equal(mayStart, name === 'deleted' && isFirstStart, name);
     }
   }
 });

@@ -9,6 +9,7 @@ import { replicaNamed } from '../../state/layout/layout.ts';
 import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
 import { findState, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
+import { removeFence } from '../../members/recovery-fence.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
 import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/first-objects.ts';
 import { checkRestoredRanges } from '../objects/restored-ranges.ts';
@@ -62,10 +63,12 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     return changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(changed)}`;
   },
   async perform({ changed = [], origin }, { layout }) {
-    const before = findState(layout.dataDir) ?? layout;
+    const existing = findState(layout.dataDir);
+    const before = existing ?? layout;
     if (changed.length > 0) noteOldSettings(before, valuesOf(before.config, changed));
     const founders = await foundersOfLeftData(layout.config);
     const started = founders === undefined ? everStarted(before) : layout.replicas.map(({ name }) => name);
+    if (existing === undefined && started.length === 0) removeFence(layout);
     saveState(layout.config, started, founders);
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
