@@ -166,7 +166,7 @@ export function statusText(status: ClusterStatus): string {
     ...machineLines(status),
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
-    ...damageLines(status.replicas),
+    ...(status.unfinished ? [pc.yellow(`  ${status.unfinished}`)] : damageLines(status.replicas)),
     ...alarms.map(({ name, text, advice }) => pc.red(`  ${name}: ${text}. ${advice}`)),
     '',
     ...nodeLines,

@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
 import { readStateFile } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -33,6 +34,12 @@ export async function doWork(layout: Layout, work: Work, say: ReportProgress): P
 }
 
 export const unfinishedWork = (layout: Layout): Work | undefined => readStateFile<Work>(fileOf(layout));
+
+/** Describes unfinished work for `kuorum status` and `kuorum doctor`, which must not fail on a damaged file. */
+export function unfinishedText(layout: Layout): string | undefined {
+  const kind = (maybeReadJson(fileOf(layout)) as Work | undefined)?.kind;
+  return kind && `\`kuorum ${kind}\` has not finished. If it was interrupted, \`kuorum up\` finishes it`;
+}
 
 /** Finishes the work of a killed command. No other command may change the cluster meanwhile. */
 export async function finishWork(layout: Layout, say: ReportProgress): Promise<void> {

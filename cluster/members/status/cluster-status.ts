@@ -24,6 +24,7 @@ import { runtimeNoteOf } from '../../processes/runtime/choose-runtime.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../damage.ts';
 import type { Healing } from '../damage.ts';
+import { unfinishedText } from '../changes/unfinished-work.ts';
 import { damageOf } from '../lost-replicas.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
@@ -45,6 +46,8 @@ export interface ClusterStatus {
   readonly serviceUrl: string | null;
   /** the URLs of `store.endpoints`; absent if the cluster has its own store */
   readonly externalStore?: readonly string[];
+  /** describes a restore or recovery that has not finished; absent if there is none */
+  readonly unfinished?: string;
   readonly front: ProcessStatus;
   /** the process that connects real pods with the API, DNS and outside networks */
   readonly boundary?: ProcessStatus;
@@ -235,7 +238,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
-    damage: process.state === 'stopped' ? damageOf(layout, replica.name) : unknown,
+    damage: process.state === 'stopped' && !unfinishedText(layout) ? damageOf(layout, replica.name) : unknown,
     ...((role === 'joins' || role === 'leaves') && { change: role }),
     ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
     role: member?.role ?? null,
@@ -340,6 +343,7 @@ export async function clusterStatus(layout: Layout, viewing = apiView(layout)): 
     viewing,
     pullsUnderWay(imagesFolder()),
   ]);
+  const unfinished = unfinishedText(layout);
   return {
     name: layout.config.name,
     dataDir: layout.dataDir,
@@ -347,6 +351,7 @@ export async function clusterStatus(layout: Layout, viewing = apiView(layout)): 
     server: layout.balancerUrl,
     serviceUrl: serviceUrlOf(layout) ?? null,
     ...(!hasOwnStore(layout.config) && { externalStore: layout.config.store.endpoints }),
+    ...(unfinished && { unfinished }),
     front: processStatus(layout, 'front'),
     ...(hasRouter(layout) && { boundary: processStatus(layout, routerName) }),
     replicas,

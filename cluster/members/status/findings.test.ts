@@ -8,6 +8,8 @@ import { layoutOf } from '../../state/layout/layout.ts';
 import { saveState } from '../../state/layout/state.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { setReplicaRole } from '../replica-roles.ts';
+import { statusText } from '../../../cli/status/status-text.ts';
+import { clusterStatus } from './cluster-status.ts';
 import { checkData, checkProcesses, checkRunningNodes } from './findings.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has a router';
@@ -81,4 +83,17 @@ void t.test('checkRunningNodes advises a restart only for simulated nodes that a
   const run = { pid: process.pid, started: processStartOf(process.pid) };
   writeFileSync(join(layout.runDir, 'node-2.json'), JSON.stringify(run));
   t.match(checkRunningNodes(layout, 'runc'), { text: /simulated on node-2$/, mend: /`kuorum down` and `kuorum up`/ });
+});
+
+void t.test('doctor and status name an interrupted recovery or restore, and advise no other repair', async (t) => {
+  const config = { ...parseClusterConfig('replicas: 3', 'c.yaml'), dataDir: t.testdir() };
+  const layout = saveState(config, ['replica-1', 'replica-2', 'replica-3']);
+  for (const kind of ['recover', 'restore']) {
+    writeFileSync(join(layout.dataDir, 'unfinished.json'), JSON.stringify({ kind }));
+    const text = new RegExp(`kuorum ${kind}. has not finished`);
+    t.match(checkData(layout), { length: 1, 0: { state: /^fault$/, text, mend: /`kuorum up`/ } });
+    const status = statusText(await clusterStatus(layout, Promise.resolve(undefined)));
+    t.match(status, text);
+    t.notMatch(status, /is damaged/);
+  }
 });

@@ -14,6 +14,7 @@ import { buildOf, everyComponent, runningComponents, stateOf, stopReasonOf } fro
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
+import { unfinishedText } from '../changes/unfinished-work.ts';
 import { damageOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
 import { missingMajority } from '../majority.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
@@ -93,6 +94,8 @@ async function checkSocket(runtime: string): Promise<Finding> {
 /** Reports replicas whose data is lost, or is in a format that this version cannot read. */
 export function checkData(layout: Layout): Finding[] {
   if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in the etcd of store.endpoints')];
+  const unfinished = unfinishedText(layout);
+  if (unfinished !== undefined) return [faultOf('data', unfinished)]; // folders may be missing until it has finished
   const findings: Finding[] = [];
   for (const { name, dir } of layout.replicas) {
     try {
