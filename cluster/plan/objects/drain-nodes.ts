@@ -88,11 +88,14 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
     const graceMs = deletionGracePeriodSeconds * 1000;
     return clock.nowMs() > correct(uid, Date.parse(deletionTimestamp) - graceMs) + graceMs + confirmationMs;
   };
+  // evict only the pods of the first list: replacements return to the node if they name it or tolerate the cordon
+  let uids: Set<string | undefined> | undefined;
   let fewest = Infinity;
   let progressAtMs = 0;
   for (;;) {
     const { items } = await client.resource(pods).list({ omitManagedFields: true });
-    const left = items.filter((pod) => drained.has(pod.spec?.nodeName ?? '') && mustLeave(pod) && !isOverdue(pod));
+    uids ??= new Set(items.filter(({ spec }) => drained.has(spec?.nodeName ?? '')).map((pod) => pod.metadata?.uid));
+    const left = items.filter((pod) => uids?.has(pod.metadata?.uid) && mustLeave(pod) && !isOverdue(pod));
     if (left.length === 0) return;
     const refused = new Map<string, string>();
     const staying = left.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
