@@ -22,7 +22,6 @@ export interface Ending {
 export function runCommand(name: string, args: readonly string[], kubeconfig: string): Promise<Ending> {
   const groupSignals = new GroupSignals();
   return new Promise<Ending>((resolve, reject) => {
-    const command = spawn(name, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } });
     const maybeForward = async (signal: NodeJS.Signals): Promise<void> => {
       const wasSentToGroup = await groupSignals.wasSentToGroup(signal);
       // some commands, such as `timeout`, move to a group of their own
@@ -35,6 +34,7 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
         void maybeForward(signal);
       });
     }
+    const command = spawn(name, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } });
     command.once('error', (error) => reject(startError(name, error)));
     command.once('exit', (exitCode, signal) => {
       resolve({ code: exitCode ?? signalCode + constants.signals[signal ?? 'SIGKILL'], isInterrupted });
