@@ -44,7 +44,8 @@ async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
   );
   const alarm = status?.errors.find((error) => error.includes('alarm'));
   if (alarm !== undefined) throw new Error(`it has an alarm: ${alarm.trim()}`);
-  if (status?.dbSizeQuota) return { usedBytes: status.dbSize, quotaBytes: status.dbSizeQuota };
+  if (status?.dbSizeQuota)
+    return { usedBytes: status.dbSize, quotaBytes: status.dbSizeQuota > 0 ? status.dbSizeQuota : Infinity };
   const metric = await metricsOf(url, target.access);
   const usedBytes = status?.dbSize ?? metric('etcd_mvcc_db_total_size_in_bytes');
   const quotaBytes = metric('etcd_server_quota_backend_bytes');

@@ -9,6 +9,7 @@ import { systemClock } from '../../base/clock.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { ApiCaller } from '../targets/api-target.ts';
+import { StoreClient } from '../targets/store-client.ts';
 import type { StoreTarget } from '../targets/store-target.ts';
 import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { BenchRun } from './bench-run.ts';
@@ -132,4 +133,10 @@ void t.test('endpoints of two stores are refused, and the CPU time of a member c
     )();
   }
   t.ok(cpuSeconds[1]! < 4 * cpuSeconds[0]!, cpuSeconds.join());
+});
+
+void t.test('a store whose quota is turned off with a negative size is accepted', async (t) => {
+  t.capture(StoreClient.prototype, 'call', async () => ({ deleted: 0, errors: [], dbSize: 1, dbSizeQuota: -1 }));
+  const { run, config } = await startApi(t, () => undefined);
+  await t.resolves(prepareForeignStore(run, { urls: config.servers, access: {} }, []));
 });
