@@ -12,7 +12,7 @@ import {
   withChoices,
 } from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
-import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
+import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { addressFile } from '../../cluster/processes/faults/fault-server.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
@@ -113,6 +113,7 @@ export class ChaosCluster {
   /** Opens the user's cluster. Throws a UserError if a component is down, paused or cut off. */
   static open(dataDir: string, progress: ChaosClusterOptions['progress']): ChaosCluster {
     const cluster = Cluster.open(dataDir);
+    requireOwnStore(cluster.layout.config, '`kuorum chaos`', 'Leave out --data-dir to test a new cluster');
     const unhealthy = componentsOf(cluster.layout).filter(
       (name) => cluster.stateOf(name).state !== 'running' || cluster.isCutOff(name),
     );
