@@ -29,16 +29,19 @@ function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
   }
 }
 
-/** The resources whose key prefix in the store differs from their name. (`services/` also contains Endpoints.) */
+/** The resources whose key prefix in the store differs from their name. */
 const keyFolders: Readonly<Record<string, string>> = {
   nodes: 'minions',
   ingresses: 'ingress',
   services: 'services/specs',
+  endpoints: 'services/endpoints',
   replicationcontrollers: 'controllers',
 };
+const builtInGroup = /^[^.]*$|\.k8s\.io$/;
 
 export const isKeyOf = (key: string, { resource, group }: Pick<Request['info'], 'resource' | 'group'>): boolean =>
-  key.includes(`/${group}/${resource}/`) || key.includes(`/${keyFolders[resource] ?? resource}/`);
+  key.startsWith(`/registry/${group}/${resource}/`) ||
+  (builtInGroup.test(group) && key.startsWith(`/registry/${keyFolders[resource] ?? resource}/`));
 
 /** True for answers that a correct operator routinely gets: a conflict, or an object that does not exist. */
 function isExpected({ verb }: Request['info'], code: number, message: string): boolean {
