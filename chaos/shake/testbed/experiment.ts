@@ -38,7 +38,7 @@ export interface ExperimentOptions {
   readonly recording?: string;
 }
 
-/** A step must settle within this time plus `retryTimeoutMs`. */
+/** A step must settle within this time plus its longest wait, `settleMs` or `retryTimeoutMs`. */
 const stepMsMax = 60_000;
 const restartDelayMs = 300;
 const failuresMax = 3;
@@ -263,7 +263,7 @@ export class Experiment {
   async #until(isDone: () => boolean): Promise<boolean> {
     const { operator, history } = this.#testbed;
     const { reference, timing } = this.#options;
-    const untilMs = this.#quiet.totalMs + stepMsMax + timing.retryTimeoutMs;
+    const untilMs = this.#quiet.totalMs + stepMsMax + Math.max(timing.settleMs, timing.retryTimeoutMs);
     while (this.#quiet.totalMs < untilMs && history.changes.length < changesMax) {
       await this.#quiet.tick();
       const { failures } = operator;
