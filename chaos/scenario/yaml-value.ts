@@ -71,9 +71,14 @@ export class YamlValue {
     throw new UserError(`${this.place}: ${this.#name} ${problem}`.slice(0, problemCharactersMax), 2);
   }
 
-  text(): string {
+  /** Returns the text untrimmed. It may be empty. */
+  rawText(): string {
     if (!isScalar(this.#node)) return this.refuse('must be a single value, not a list or a map');
-    return String(this.#node.value).trim() || this.refuse('is empty');
+    return String(this.#node.value);
+  }
+
+  text(): string {
+    return this.rawText().trim() || this.refuse('is empty');
   }
 
   /** Matches the value against `known` case-insensitively, and returns the spelling from `known`. */

@@ -35,7 +35,7 @@ function globOf(value: YamlValue | undefined): RegExp {
   return new RegExp(`^${escaped.replace(/\*+/g, '.*')}$`);
 }
 
-const outputOf = (value: YamlValue | undefined): string => (value === undefined ? '' : `${value.text()}\n`);
+const outputOf = (value: YamlValue | undefined): string => value?.rawText().replace(/[^\n]$/, '$&\n') ?? '';
 
 function execAnswerOf(item: YamlValue, fromStep: number): ExecAnswer {
   const { pod, command, stdout, stderr, exitCode } = item.fields(['pod', 'command', 'stdout', 'stderr', 'exitCode']);
@@ -59,7 +59,7 @@ function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
     method: method?.oneOf(methods),
     path: globOf(path),
     status: status === undefined ? 200 : status.wholeNumber(200, 599),
-    body: body?.text() ?? '',
+    body: body?.rawText().trim() ?? '',
   };
 }
 

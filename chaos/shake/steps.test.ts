@@ -102,3 +102,14 @@ void t.test('a mistake in answers.yaml is reported with file and line', async (t
   for (const [text, error] of Object.entries(mistakes))
     await t.rejects(readScenario(t.testdir({ 'answers.yaml': text }), undefined, noNote), error);
 });
+
+void t.test('a canned output may be empty, and keeps its indentation', async (t) => {
+  const text = 'exec: [{stdout: "  a\\n  b\\n", stderr: ""}]\nports: [{port: 80, body: ""}]';
+  const { answers } = await readScenario(t.testdir({ 'answers.yaml': text }), undefined, noNote);
+  t.hasStrict(answers, { exec: [{ stdout: '  a\n  b\n', stderr: '' }], ports: [{ body: '' }] });
+});
+
+void t.test('readScenario accepts the null subjects that a Helm chart renders for an empty list', async (t) => {
+  const folder = t.testdir({ 'rbac.yaml': manifest('RoleBinding', { subjects: null }) });
+  t.equal((await readScenario(folder, undefined, noNote)).account, undefined);
+});

@@ -75,8 +75,8 @@ const accountOf = ({ metadata, spec }: Deployment): string =>
   idOf({ ...metadata, name: spec?.template.spec?.serviceAccountName ?? 'default' });
 
 const accountsWithRights = (setup: readonly Manifest[]): string[] =>
-  ofKind<RoleBinding>(setup, /RoleBinding$/).flatMap(({ subjects = [], metadata }) =>
-    subjects.filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
+  ofKind<RoleBinding>(setup, /RoleBinding$/).flatMap(({ subjects, metadata }) =>
+    (subjects ?? []).filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
   );
 
 /** Scales the operator's own Deployment to zero, because the operator runs as a local process instead. */
