@@ -122,7 +122,7 @@ export class ChaosCluster {
     throw new UserError(
       `faults need a healthy cluster, but these are down, paused or cut off: ${unhealthy.join(', ')}\n` +
         `To restart the cluster with its data, run \`kuorum down ${flag}\` and \`kuorum up --detach ${flag}\`. ` +
-        'For a cure without a full restart, see `kuorum why`',
+        'To repair it without a full restart, see `kuorum why`',
     );
   }
 

@@ -145,7 +145,7 @@ export class FaultRunner {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
     const { required, afterFault, load, web } = this.#options;
     const { number, fault, entry, durationMs } = planned;
-    // the verdict vouches for each required fault, so only an interruption may shorten its first occurrence
+    // a passing verdict covers each required fault, so only an interruption may shorten its first occurrence
     const isRequired = required.includes(entry) && !this.happened.has(entry);
     const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);
