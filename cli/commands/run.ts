@@ -2,8 +2,6 @@ import { lstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
-import { endSignals } from '../../base/system/end-signals.ts';
-import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
@@ -82,9 +80,6 @@ export async function run(command: readonly string[], options: RunOptions): Prom
     // a cluster in one process starts its nodes last, and `kubectl wait node --all` fails if there is none yet
     for (const node of loadState(cluster.dataDir).nodes)
       await cluster.waitFor(`node/${node.name}`, 'Ready', { timeoutMs: nodeTimeoutMs });
-    killDescendantsOnExit(1);
-    // remove the time limit after signals that this call adds, because a shell or debugger keeps running after Ctrl-C
-    for (const signal of endSignals) process.off(signal, process.listeners(signal).at(-1)!);
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
     if (code === 0 || isInterrupted) return code;
     await showProblems(cluster.kubeconfig);

@@ -35,7 +35,7 @@ async function startRun(t: Test, wrapper: readonly string[] = []) {
     return output.trim().split('\n').slice(1);
   };
   await lines(0);
-  return { pid: run.pid!, lines, run };
+  return { pid: run.pid!, lines };
 }
 
 void t.test('a signal to the process group of kuorum run reaches the command once', async (t) => {
@@ -59,12 +59,8 @@ void t.test('each signal to kuorum run alone reaches the command once', async (t
   }
 });
 
-void t.test('a signal to the process group reaches a command that has left the group; its child ends', async (t) => {
-  const child = 'fork or do { sleep 600; print "survived\\n"; exit }';
-  const { pid, lines, run } = await startRun(t, ['perl', '-e', `setpgrp; ${child}; exec @ARGV`]);
+void t.test('a signal to the process group reaches a command that has left the group', async (t) => {
+  const { pid, lines } = await startRun(t, ['perl', '-e', 'setpgrp; exec @ARGV']);
   process.kill(-pid, 'SIGINT');
-  await lines(1);
-  run.stdin.end();
-  await once(run, 'close'); // the child keeps the output open while it runs
   t.strictSame(await lines(1), ['SIGINT']);
 });
