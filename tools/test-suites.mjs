@@ -22,6 +22,7 @@ export const quickEndToEnd = [
  * misbehaving clients or servers, and variants of a quick test.
  */
 export const longUnits = [
+  'api/cel/checking/checker',
   'apiserver/admission/webhook/connections',
   'apiserver/authentication/client-certificates',
   'apiserver/authorization/outside-authorities',

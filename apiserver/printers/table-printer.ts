@@ -74,7 +74,7 @@ export const tablePrinter: Printer = {
     if (options.continue) metadata.continue = options.continue;
     if (options.remainingItemCount !== undefined) metadata.remainingItemCount = options.remainingItemCount;
     const tableRows = objects.map((object): TableRow => {
-      const row: TableRow = { cells: format.rows.cells(object, options.nowMs) };
+      const row: TableRow = { cells: format.rows.cells(object, options.nowMs, objects) };
       const conditions = format.rows.conditions?.(object);
       if (conditions !== undefined) row.conditions = conditions;
       row.object = rowObject(object, resource, options.includeObject) as Record<string, unknown>;

@@ -85,7 +85,7 @@ export const storageClass = kind<StorageClass>({
   defaults: storageClassDefaults,
   columns: {
     cells: (object, nowMs, listed = [object]) => {
-      const isDefault = defaultStorageClassOf(listed) === nameOf(object);
+      const isDefault = defaultStorageClassOf([object]) && defaultStorageClassOf(listed) === nameOf(object);
       return [
         isDefault ? `${nameOf(object)} (default)` : nameOf(object),
         object.provisioner,
