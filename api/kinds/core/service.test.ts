@@ -37,3 +37,11 @@ void t.test('a PUT without node ports keeps the allocated ones', async (t) => {
     t.equal((await send('PUT', 'local', spec)).healthCheckNodePort, healthCheckNodePort);
   });
 });
+
+void t.test('a new ExternalName Service drops internalTrafficPolicy', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const spec = { type: 'ExternalName', externalName: 'db.example.com', sessionAffinity: 'None' };
+  const body = { metadata: { name: 'db' }, spec: { ...spec, internalTrafficPolicy: 'Cluster' } };
+  t.strictSame(((await server.admin.request('POST', path, { body })).json as Service).spec, spec);
+});

@@ -85,7 +85,6 @@ function dropUnused(service: Service, old: Service): void {
   ) {
     delete spec.externalTrafficPolicy;
   }
-  if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   if (spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
 
@@ -135,6 +134,7 @@ function serviceDefaults(service: Service): void {
   if (external) spec.externalTrafficPolicy ||= 'Cluster';
   const hasAddress = spec.type === 'ClusterIP' || spec.type === 'NodePort' || spec.type === 'LoadBalancer';
   if (hasAddress) spec.internalTrafficPolicy ??= 'Cluster';
+  if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   if (spec.type === 'LoadBalancer') {
     spec.allocateLoadBalancerNodePorts ??= true;
     for (const ingress of service.status?.loadBalancer?.ingress ?? []) {
