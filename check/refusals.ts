@@ -1,3 +1,4 @@
+import { partitionPoint } from '../base/partition-point.ts';
 import { describeOperation } from './describe.ts';
 import type { Findings } from './report.ts';
 import { noLease } from './history.ts';
@@ -157,14 +158,8 @@ export class Refusals {
   }
 
   #knownAt(time: number): number {
-    let low = 0;
-    let high = this.#answered.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#answered[middle]!.time < time) low = middle + 1;
-      else high = middle;
-    }
-    return this.#answered[low - 1]?.revision ?? 0;
+    const answeredBefore = partitionPoint(this.#answered, (answer) => answer.time < time);
+    return this.#answered[answeredBefore - 1]?.revision ?? 0;
   }
 }
 

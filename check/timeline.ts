@@ -1,3 +1,4 @@
+import { partitionPoint } from '../base/partition-point.ts';
 import { describeKv } from './describe.ts';
 import { sameKv } from './difference.ts';
 import { inRange } from './evaluate.ts';
@@ -12,14 +13,7 @@ interface Stage {
 
 /** Counts the items for which `of(item) <= limit`. The items must be sorted by `of(item)`. */
 function countUpTo<T>(items: readonly T[], limit: number, of: (item: T) => number): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (of(items[middle]!) <= limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(items, (item) => of(item) <= limit);
 }
 
 const noEvents: readonly Event[] = [];
@@ -122,14 +116,7 @@ export class Timeline {
   }
 
   #indexOf(key: Key): number {
-    let low = 0;
-    let high = this.#keys.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#keys[middle]! < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#keys, (other) => other < key);
   }
 
   #stagesOf(key: Key): Stage[] {

@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../base/partition-point.ts';
 import type { CachedObject } from './cached-object.ts';
 
 /** A change of an object in the watch cache. */
@@ -99,13 +100,7 @@ export class EventRing {
   /** Returns events after `revision`; undefined if some of them are gone. */
   since(revision: number): CacheEvent[] | undefined {
     if (revision < this.#completeAfter) return undefined;
-    let low = this.#head;
-    let high = this.#events.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#events[middle] as CacheEvent).revision > revision) high = middle;
-      else low = middle + 1;
-    }
-    return this.#events.slice(low) as CacheEvent[];
+    const events = this.#events as CacheEvent[];
+    return events.slice(partitionPoint(events, (event) => event.revision <= revision, this.#head));
   }
 }

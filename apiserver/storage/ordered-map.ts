@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../base/partition-point.ts';
 import { prefixEnd } from './etcd-client.ts';
 
 /** A map that can also return its values in key order, so that all objects under a key prefix can be listed. */
@@ -58,13 +59,6 @@ export class OrderedMap<V> {
   }
 
   #firstAtOrAfter(key: string, end = this.#keys.length): number {
-    let low = 0;
-    let high = end;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#keys[middle] as string) < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#keys, (other) => other < key, 0, end);
   }
 }

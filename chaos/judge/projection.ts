@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../base/partition-point.ts';
 import type {
   Compare,
   Event,
@@ -29,14 +30,7 @@ export class Projection {
 
   /** Converts a revision of the store to the history's revision with the same state. */
   revision(revision: number): number {
-    let low = 0;
-    let high = this.#touched.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#touched[middle]! <= revision) low = middle + 1;
-      else high = middle;
-    }
-    return 1 + low;
+    return 1 + partitionPoint(this.#touched, (touched) => touched <= revision);
   }
 
   /** Converts the revision that a request asks for. 0 means the current revision, and stays 0. */

@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../base/partition-point.ts';
 import { keyRange } from './key-name.ts';
 import type { KeyName } from './key-name.ts';
 
@@ -48,13 +49,6 @@ export class KeyIntervals {
   }
 
   #startingAtOrBefore(start: KeyName): KeyInterval | undefined {
-    let low = 0;
-    let high = this.merged.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.merged[middle]!.start <= start) low = middle + 1;
-      else high = middle;
-    }
-    return this.merged[low - 1];
+    return this.merged[partitionPoint(this.merged, (interval) => interval.start <= start) - 1];
   }
 }
