@@ -1,4 +1,5 @@
 import t from 'tap';
+import { cpuMs } from '../../base/testing/effort.ts';
 import { checkKubeHistory } from './check-kube.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWrite } from '../load/kube-history.ts';
 
@@ -149,5 +150,18 @@ void t.test('checkKubeHistory does not expect events during a recorded gap in a 
   const log = { ...good.watches[0]!, gaps: [[105, 115] as const] };
   const rest = events.filter(({ number }) => number !== 2);
   t.strictSame(checkKubeHistory({ ...good, watches: [{ ...log, events: rest }] }), []);
+  t.end();
+});
+
+void t.test('checkKubeHistory does not take quadratic time for a long run', (t) => {
+  const creates = Array.from({ length: 30_000 }, (_, i) => 2 * i + 1);
+  const events = creates.flatMap((n) => [event('ADDED', n, n), event('DELETED', n, n + 1)]);
+  const long: KubeHistory = {
+    ...good,
+    writes: creates.flatMap((n) => [write(n, 'create', 20 * n, n), write(n + 1, 'delete', 20 * n + 20)]),
+    reads: creates.flatMap((n) => [read(20 * n + 10, n, n), read(20 * n + 30, undefined, n + 1)]),
+    watches: [{ name: 'watcher', startVersion: 0, syncedVersion: events.length, gaps: [], events }],
+  };
+  t.ok(cpuMs(() => t.strictSame(checkKubeHistory(long), [])) < 10_000);
   t.end();
 });

@@ -1,36 +1,36 @@
-import { addToGroup } from '../../base/grouped.ts';
+import { partitionPoint } from '../../base/partition-point.ts';
+import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { Violation } from '../../check/index.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '../load/kube-history.ts';
 
 const violation = (checker: string, text: string): Violation => ({ checker, text, operations: [] });
 
-/** The writes to one object, keyed by their sequence numbers. */
-type Numbered = ReadonlyMap<number, KubeWrite>;
-
-function writesByObject(writes: readonly KubeWrite[]): Map<string, Map<number, KubeWrite>> {
-  const objects = new Map<string, Map<number, KubeWrite>>();
-  for (const write of writes) {
-    let numbered = objects.get(write.object);
-    if (numbered === undefined) objects.set(write.object, (numbered = new Map<number, KubeWrite>()));
-    numbered.set(write.number, write);
-  }
-  return objects;
+/** The writes to one object. Its one client sends them in turn, so their numbers and times increase together. */
+interface ObjectWrites {
+  readonly byNumber: ReadonlyMap<number, KubeWrite>;
+  readonly acknowledged: readonly KubeWrite[];
+  /** the deletions that may have happened */
+  readonly deletions: readonly KubeWrite[];
 }
 
-/** Returns the highest number of a write that was acknowledged before `beforeMs`, or 0 if there is none. */
-function lastDone(writes: Numbered, beforeMs: number): number {
-  let last = 0;
-  for (const { number, outcome, endMs } of writes.values()) {
-    if (outcome === 'ok' && endMs !== undefined && endMs < beforeMs && number > last) last = number;
-  }
-  return last;
+const indexed = (writes: readonly KubeWrite[]): ObjectWrites => ({
+  byNumber: new Map(writes.map((write) => [write.number, write])),
+  acknowledged: writes.filter(({ outcome }) => outcome === 'ok'),
+  deletions: writes.filter(({ kind, outcome }) => kind === 'delete' && outcome !== 'refused'),
+});
+
+function writesByObject(writes: readonly KubeWrite[]): Map<string, ObjectWrites> {
+  const sorted = writes.toSorted((a, b) => a.number - b.number);
+  const objects = grouped(sorted, ({ object }) => object);
+  return new Map([...objects].map(([object, own]) => [object, indexed(own)]));
 }
 
-function* readProblems(read: KubeRead, writes: Numbered): Generator<string> {
+function* readProblems(read: KubeRead, { byNumber, acknowledged, deletions }: ObjectWrites): Generator<string> {
   const how = read.listed ? 'a list' : 'a read';
-  const done = lastDone(writes, read.startMs);
+  const doneCount = partitionPoint(acknowledged, ({ endMs = Infinity }) => endMs < read.startMs);
+  const done = acknowledged[doneCount - 1]?.number ?? 0;
   if (read.number !== undefined) {
-    const shown = writes.get(read.number);
+    const shown = byNumber.get(read.number);
     if (shown === undefined || shown.outcome === 'refused' || shown.kind === 'delete') {
       yield `${how} of ${read.object} shows write ${read.number}, which never happened`;
     } else if (shown.startMs > read.endMs) {
@@ -40,10 +40,8 @@ function* readProblems(read: KubeRead, writes: Numbered): Generator<string> {
     }
     return;
   }
-  const mayBeGone = [...writes.values()].some(
-    ({ number, kind, outcome, startMs }) =>
-      kind === 'delete' && number >= done && outcome !== 'refused' && startMs <= read.endMs,
-  );
+  const nextDeletion = deletions[partitionPoint(deletions, ({ number }) => number < done)];
+  const mayBeGone = nextDeletion !== undefined && nextDeletion.startMs <= read.endMs;
   if (done > 0 && !mayBeGone) yield `${how} does not find ${read.object}, but write ${done} had been acknowledged`;
 }
 
@@ -51,7 +49,7 @@ function* readProblems(read: KubeRead, writes: Numbered): Generator<string> {
 export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'writes'>): Violation[] {
   const objects = writesByObject(writes);
   const found: Violation[] = [];
-  const none: Numbered = new Map();
+  const none = indexed([]);
   for (const read of reads) {
     for (const text of readProblems(read, objects.get(read.object) ?? none)) found.push(violation('KubeRead', text));
   }
@@ -71,9 +69,9 @@ export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'write
 /** Checks that each write increases the object's version. */
 export function checkVersions(writes: readonly KubeWrite[]): Violation[] {
   const found: Violation[] = [];
-  for (const [object, numbered] of writesByObject(writes)) {
+  for (const [object, { byNumber }] of writesByObject(writes)) {
     let last = { number: 0, version: 0 };
-    for (const { number, resourceVersion: version } of [...numbered.values()].sort((a, b) => a.number - b.number)) {
+    for (const { number, resourceVersion: version } of byNumber.values()) {
       if (version === undefined) continue;
       if (version <= last.version) {
         const text = `${object}: write ${number} has version ${version}, but the earlier write ${last.number} has ${last.version}`;
@@ -107,7 +105,7 @@ export function checkCounters({ increments, counters }: Pick<KubeHistory, 'incre
   return found;
 }
 
-function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, Numbered>): Generator<string> {
+function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, ObjectWrites>): Generator<string> {
   let last = log.startVersion;
   const byObject = new Map<string, KubeEvent[]>();
   for (const event of log.events) {
@@ -123,10 +121,12 @@ function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, Numbered
  * Checks that each acknowledged write during the watch was delivered exactly once, and that no spurious event was
  * delivered.
  */
-function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: Numbered): Generator<string> {
+function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: ObjectWrites): Generator<string> {
   const inGap = (version: number): boolean => log.gaps.some(([from, to]) => version > from && version <= to);
-  for (const { object, number, kind, outcome, resourceVersion = 0 } of writes.values()) {
-    const told = events.filter((event) => event.type !== 'DELETED' && event.number === number);
+  const eventsByWrite = new Map<number, KubeEvent[]>();
+  for (const event of events) if (event.type !== 'DELETED') addToGroup(eventsByWrite, event.number, event);
+  for (const { object, number, kind, outcome, resourceVersion = 0 } of writes.byNumber.values()) {
+    const told = eventsByWrite.get(number) ?? [];
     if (kind === 'delete' || outcome === 'refused') {
       if (told.length > 0) yield `got an event for write ${number} of ${object}, which never happened`;
       continue;
@@ -148,14 +148,15 @@ function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes
  * Checks that the event of an acknowledged deletion came after the events of earlier writes, and before those of later
  * writes.
  */
-function* deletionProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: Numbered): Generator<string> {
+function* deletionProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: ObjectWrites): Generator<string> {
   if (log.gaps.length > 0) return; // a deletion returns no version, so we cannot tell if its event fell into a gap
-  for (const { object, number, kind, outcome } of writes.values()) {
-    if (kind !== 'delete' || outcome !== 'ok') continue;
-    const after = events.findIndex((event) => event.type !== 'DELETED' && event.number > number);
-    const before = events.findLastIndex((event) => event.type !== 'DELETED' && event.number < number);
-    if (after < 0 || before < 0) continue;
-    const deleted = events.slice(before + 1, after).filter((event) => event.type === 'DELETED').length;
+  const puts = [...events.keys()].filter((at) => events[at]!.type !== 'DELETED');
+  for (const { object, number, outcome } of writes.deletions) {
+    const earlierCount = partitionPoint(puts, (at) => events[at]!.number < number);
+    const before = puts[earlierCount - 1];
+    const after = puts[earlierCount];
+    if (outcome !== 'ok' || before === undefined || after === undefined) continue;
+    const deleted = after - before - 1;
     if (deleted !== 1) yield `got ${deleted} DELETED events for write ${number} of ${object}`;
   }
 }
