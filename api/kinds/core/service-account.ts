@@ -5,12 +5,18 @@ import { kind } from '../kind.ts';
 const mountableSecrets = 'kubernetes.io/enforce-mountable-secrets';
 const has = ({ metadata }: ServiceAccount): boolean => metadata?.annotations?.[mountableSecrets] !== undefined;
 
+function keepOnlySecretNames(account: ServiceAccount): void {
+  account.secrets &&= account.secrets.map(({ name }) => ({ name }));
+}
+
 export const serviceAccount = kind<ServiceAccount>({
   group: '',
   version: 'v1',
   plural: 'serviceaccounts',
   subresourceActions: { token: 'requestToken' },
   returnsDeleted: true,
+  prepareForCreate: keepOnlySecretNames,
+  prepareForUpdate: keepOnlySecretNames,
   warnings: (object, old) =>
     has(object) && (old === undefined || !has(old))
       ? [
