@@ -68,3 +68,27 @@ void t.test('a spread constraint is valid after Kubernetes has merged its matchL
   ]);
   t.end();
 });
+
+void t.test('a status update keeps the fields that older clients omit', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  const metadata = { name: 'default' };
+  await admin.request('POST', '/api/v1/namespaces/default/serviceaccounts', { body: { metadata } });
+  const spec = {
+    containers: [{ name: 'c', image: 'i' }],
+    resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 't' }],
+  };
+  await admin.request('POST', path, { body: { metadata, spec } });
+  const ready = { type: 'Ready', status: 'True' };
+  const status = {
+    qosClass: 'BestEffort',
+    observedGeneration: 1,
+    conditions: [{ ...ready, observedGeneration: 1 }],
+    resourceClaimStatuses: [{ name: 'gpu', resourceClaimName: 'gpu-1' }],
+  };
+  for (const sent of [status, { conditions: [ready] }]) {
+    const { json } = await admin.request('PUT', `${path}/default/status`, { body: { metadata, spec, status: sent } });
+    t.hasStrict((json as Pod).status, status);
+  }
+});

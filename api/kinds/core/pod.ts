@@ -1,3 +1,4 @@
+import { grouped } from '../../../base/grouped.ts';
 import { isPodFinished } from '../../pods/pod-phase.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
@@ -81,6 +82,24 @@ function initialStatus(pod: Pod, nowMs: number): PodStatus {
   return { ...status, conditions: [{ ...gated, lastTransitionTime: rfc3339(nowMs) }] };
 }
 
+const keptStatusFields = [
+  'qosClass',
+  'observedGeneration',
+  'resourceClaimStatuses',
+  'extendedResourceClaimStatus',
+] as const;
+
+/** Keeps the status fields that clients built for an older Kubernetes do not know, and therefore omit. */
+function keepOmittedStatus(status: PodStatus, old: PodStatus): void {
+  for (const field of keptStatusFields)
+    if (!status[field] && old[field]) Object.assign(status, { [field]: old[field] });
+  const oldConditions = grouped(old.conditions ?? [], ({ type }) => type);
+  for (const condition of status.conditions ?? []) {
+    const generation = oldConditions.get(condition.type)?.shift()?.observedGeneration;
+    if (generation) condition.observedGeneration ||= generation;
+  }
+}
+
 function nameWarnings(name: string | undefined): string[] {
   const messages = isDns1123Label(name ?? '');
   if (messages.length === 0) return [];
@@ -132,10 +151,7 @@ export const pod = kind<Pod>({
     const { deletionTimestamp, ownerReferences } = old.metadata ?? {};
     object.metadata = { ...metadata, ...(deletionTimestamp && { deletionTimestamp }) };
     if (ownerReferences) object.metadata.ownerReferences = ownerReferences;
-    const qosClass = old.status?.qosClass;
-    // old kubelets omit `qosClass`
-    if (object.status !== undefined && !object.status.qosClass && qosClass !== undefined)
-      object.status.qosClass = qosClass;
+    keepOmittedStatus((object.status ??= {}), old.status ?? {});
   },
   prepareForSubresource: {
     ephemeralcontainers: takeEphemeralContainers,
