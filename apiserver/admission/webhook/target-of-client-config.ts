@@ -1,6 +1,7 @@
 import { newNotFound } from '../../../api/meta/status.ts';
 import type { ServiceReference, WebhookClientConfig } from '../../../api/types/admissionregistration-v1.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
+import { systemRandom } from '../../../base/random.ts';
 import type { Egress } from '../../egress/egress.ts';
 import type { WebhookTarget } from '../../egress/webhook-client.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
@@ -12,8 +13,8 @@ const portDefault = 443;
 const identity = (): Readonly<Record<string, string>> => ({ 'user-agent': 'kube-apiserver-admission' });
 
 /**
- * Resolves a Service to its external name or a ready endpoint. A Service without EndpointSlices resolves to its cluster
- * IP. Throws if there is no address to call.
+ * Resolves a Service to its external name or a random ready endpoint. A Service without EndpointSlices resolves to its
+ * cluster IP. Throws if there is no address to call.
  */
 const resolveService = async (
   { namespace, name, port = portDefault }: ServiceReference,
@@ -22,13 +23,15 @@ const resolveService = async (
 ): Promise<HostPort> => {
   const found = (await store.get('', 'services', namespace, name)) as Service | undefined;
   if (found === undefined) throw newNotFound({ group: '', resource: 'services' }, name);
-  const { type, externalName = '', ports = [], clusterIP } = found.spec ?? {};
+  const { type, externalName = '', ports = [], clusterIP, ipFamilies = [] } = found.spec ?? {};
   if (type === 'ExternalName') return { host: externalName, port };
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);
-  // always take the first endpoint that `egress` lets us call, so that repeated calls reuse one connection
-  const endpoint = await callableEndpoint(readyEndpoints(slices, servicePort.name ?? ''), namespace, egress);
+  // Kubernetes calls the first cluster IP, so a webhook need not listen in the second family
+  const primary = slices.filter(({ addressType }) => addressType !== ipFamilies[1]);
+  const ready = readyEndpoints(primary, servicePort.name ?? '');
+  const endpoint = await callableEndpoint(ready, namespace, egress, systemRandom.below(ready.length || 1));
   if (endpoint !== undefined) return endpoint;
   if (slices.length > 0 || !clusterIP || clusterIP === 'None') {
     throw new Error(`no endpoints available for service "${name}"`);
