@@ -4,18 +4,11 @@ import { mergeObjects } from '../../../api/apply/merge.ts';
 import { tableSchemaOf } from '../../../api/apply/table-schema.ts';
 import { TypedError } from '../../../api/apply/typed-error.ts';
 import { deducedSchema, type TypedSchema } from '../../../api/apply/typed-schema.ts';
-import { decodePatched } from '../../../api/codec/body.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { newBadRequest, type StatusError } from '../../../api/meta/status.ts';
-import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
+import { newBadRequest } from '../../../api/meta/status.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
-
-/** Returns the object's own kind. For subresources such as `scale`, it differs from the resource's kind. */
-const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
-  ...parseGroupVersion(apiVersion),
-  kind,
-});
+import { kindOf } from '../checked-object.ts';
 
 /** Returns the paths of values that a merge would replace as a whole. */
 function atomicPaths(value: unknown, schema: TypedSchema | undefined, path: string): string[] {
@@ -44,15 +37,4 @@ export function mergeConfiguration(object: KubeObject, configuration: KubeObject
     if (error instanceof TypedError) throw refuse(`failed to convert patch object to typed object: ${error.message}`);
     throw error instanceof ListItemError ? refuse(`failed to merge patch: ${error.message}`) : error;
   }
-}
-
-/** Checks that a patched object still matches the type of `before`, the object before the patch. */
-export function checkedObject(
-  object: KubeObject,
-  before: KubeObject,
-  refuse: (why: string) => StatusError,
-): KubeObject {
-  const gvk = kindOf(before);
-  if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return object;
-  return decodePatched(object, gvk, 'Strict', refuse).object;
 }

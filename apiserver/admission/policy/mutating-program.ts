@@ -10,7 +10,8 @@ import { compileExpression, environmentOf, type Expression } from '../../../api/
 import { Budget, budgetMax, OutOfBudget, runExpression } from '../expression-budget.ts';
 import type { Subject } from '../evaluation.ts';
 import { compileConditions, conditionsHold, type CompiledConditions } from '../match-conditions.ts';
-import { checkedObject, mergeConfiguration } from './merge-configuration.ts';
+import { checkedObject } from '../checked-object.ts';
+import { mergeConfiguration } from './merge-configuration.ts';
 import { compileVariables, policyLookup } from './policy-subject.ts';
 
 export interface CompiledMutation {
@@ -92,7 +93,7 @@ export const mutateOnce = (
       kind === 'JSONPatch'
         ? patched(object, jsonPatchOf(result.value))
         : mergeConfiguration(object, objectJson(result.value) as KubeObject, subject.shown);
-    return { object: checkedObject(next, object, kind === 'JSONPatch' ? newInternalError : newBadRequest) };
+    return { object: checkedObject(next, object, 'Strict', kind === 'JSONPatch' ? newInternalError : newBadRequest) };
   } catch (error) {
     const isRefusal = error instanceof StatusError && error.code < 500;
     const isExpected = isRefusal || error instanceof OutOfBudget || error instanceof EvaluationError;

@@ -1,15 +1,12 @@
-import { decodePatched } from '../../../api/codec/body.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { newInternalError } from '../../../api/meta/status.ts';
 import { applyJsonPatch } from '../../../api/patch/json-patch.ts';
-import { typeOf } from '../../../api/schema/schema.ts';
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
 import { fillDefaults } from '../../objects/object-preparation.ts';
-import { gvkOf } from '../../registry/resource-names.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
+import { checkedObject } from '../checked-object.ts';
 import type { Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
@@ -19,13 +16,6 @@ import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
 const pluginName = 'MutatingAdmissionWebhook';
 
-const patchedObject = (current: KubeObject, patch: unknown, shown: ResourceEntry): KubeObject => {
-  const gvk = gvkOf(shown);
-  const patched = applyJsonPatch(current, patch, newInternalError) as KubeObject;
-  if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return patched;
-  return decodePatched(patched, gvk, 'Ignore', newInternalError).object;
-};
-
 /** Applies the patch to the object; returns true if that changed anything. */
 const applyPatch = async (
   { request, shown, object: current }: Subject,
@@ -33,17 +23,14 @@ const applyPatch = async (
   patch: unknown,
 ): Promise<boolean> => {
   if (!Array.isArray(patch) || patch.length === 0) return false;
-  const { object, entry, subresource } = request;
+  const { object, entry } = request;
   if (object === undefined || current === undefined) {
     const why = 'attempted to modify the object, which is not supported for this operation';
     throw newInternalError(`admission webhook ${JSON.stringify(webhook)} ${why}`);
   }
-  // Decode and set defaults only for the main resource and `status`. Other subresources may be another kind (Scale).
-  const own = subresource === '' || subresource === 'status';
-  const next = own
-    ? patchedObject(current, patch, shown)
-    : (applyJsonPatch(current, patch, newInternalError) as KubeObject);
-  if (own) fillDefaults(shown, next);
+  const patched = applyJsonPatch(current, patch, newInternalError) as KubeObject;
+  const next = checkedObject(patched, current, 'Ignore', newInternalError);
+  if (current.kind === shown.info.kind) fillDefaults(shown, next); // a subresource may have another kind, such as Scale
   const changed = !semanticEqual(current, next);
   replaceContents(object, await inVersion(next, shown, entry));
   return changed;

@@ -1,0 +1,22 @@
+import { decodePatched, type FieldValidation } from '../../api/codec/body.ts';
+import type { KubeObject } from '../../api/meta/kube-object.ts';
+import type { StatusError } from '../../api/meta/status.ts';
+import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../api/schema/schema.ts';
+
+/** Returns the object's own kind. For subresources such as `scale`, it differs from the resource's kind. */
+export const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
+  ...parseGroupVersion(apiVersion),
+  kind,
+});
+
+/** Checks that a patched object still matches the type of `before`, the object before the patch. */
+export function checkedObject(
+  object: KubeObject,
+  before: KubeObject,
+  validation: FieldValidation,
+  refuse: (why: string) => StatusError,
+): KubeObject {
+  const gvk = kindOf(before);
+  if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return object;
+  return decodePatched(object, gvk, validation, refuse).object;
+}
