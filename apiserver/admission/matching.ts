@@ -122,12 +122,6 @@ export const matchResources = async (
 };
 
 /**
- * Requests for admissionregistration.k8s.io skip the policies and webhooks that are registered as API objects, so that
- * administrators can always repair a broken policy or webhook.
- */
-export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
-
-/**
  * Converts an object to another API version. Throws a StatusError if a conversion webhook fails.
  */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {

@@ -73,7 +73,7 @@ const callers = ({ store, egress, webhookMetrics: metrics }: AdmissionServices):
 });
 
 const hooksOf = ({ store, manifests }: AdmissionServices, plugin: ManifestPlugin): HookSource =>
-  hookSource(store, manifests?.[plugin]);
+  hookSource(store, plugin, manifests?.[plugin]);
 
 const on = (name: string, make: PluginEntry['make']): PluginEntry => ({ name, isDefault: true, make });
 const off = (name: string, make: PluginEntry['make']): PluginEntry => ({ name, isDefault: false, make });

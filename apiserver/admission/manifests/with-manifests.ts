@@ -1,7 +1,6 @@
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isExempt } from '../matching.ts';
-import type { AdmissionManifests } from './read-admission-manifests.ts';
+import type { AdmissionManifests, ManifestPlugin } from './read-admission-manifests.ts';
 
 /** Where a plugin finds its policies or webhooks for a request; undefined if the request is exempt from all of them. */
 export type HookSource = (request: AdmissionRequest) => ObjectStore | undefined;
@@ -18,12 +17,16 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Combines the policies and webhooks from manifest files with those from the API, in that order. A request that writes
- * a policy or webhook is checked only by those from files. Otherwise a broken policy or webhook from the API could
- * block the write that fixes it.
+ * True if the request skips the plugin's API objects, so that a broken policy or webhook cannot block the write that
+ * fixes it. Policies do check webhook configurations, because administrators can always remove the policy.
  */
-export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
-  if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);
+const isExempt = ({ entry: { info } }: AdmissionRequest, plugin: ManifestPlugin): boolean =>
+  info.group === 'admissionregistration.k8s.io' &&
+  (plugin.endsWith('Webhook') || !info.kind.endsWith('WebhookConfiguration'));
+
+/** Combines the policies and webhooks from manifest files with those from the API, in that order. */
+export function hookSource(store: ObjectStore, plugin: ManifestPlugin, manifests: (() => AdmissionManifests) | undefined): HookSource {
+  if (manifests === undefined) return (request) => (isExempt(request, plugin) ? undefined : store);
   const both = listing(store, async (group, resource, ...rest) => {
     const others = await store.list(group, resource, ...rest);
     const own = manifests().get(resource) ?? [];
@@ -33,5 +36,5 @@ export function hookSource(store: ObjectStore, manifests: (() => AdmissionManife
     const own = manifests().get(resource);
     return own ?? (await store.list(group, resource, ...rest));
   });
-  return (request) => (isExempt(request) ? files : both);
+  return (request) => (isExempt(request, plugin) ? files : both);
 }

@@ -391,3 +391,20 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
     });
   });
 });
+
+void t.test('policies check webhook configurations, but not policies and bindings', async (t) => {
+  await withServer(t, async (server) => {
+    const matchConstraints = { resourceRules: [rule('*', 'admissionregistration.k8s.io')] };
+    const setting = { spec: { matchConstraints, validations: [{ expression: 'false' }] } };
+    await install(server, 'Validating', 'never', setting);
+    for (const sort of ['mutating', 'validating']) {
+      const path = `${registration}/${sort}webhookconfigurations?dryRun=All`;
+      const denied = await until(
+        () => server.admin.request('POST', path, { body: { metadata: { name: 'a' } } }),
+        ({ status }) => status !== 201,
+      );
+      t.match(denied.text, /'never-binding' denied request/, sort);
+    }
+    await t.resolves(install(server, 'Validating', 'another', setting));
+  });
+});
