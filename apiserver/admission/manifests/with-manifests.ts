@@ -25,7 +25,11 @@ const isExempt = ({ entry: { info } }: AdmissionRequest, plugin: ManifestPlugin)
   (plugin.endsWith('Webhook') || !info.kind.endsWith('WebhookConfiguration'));
 
 /** Combines the policies and webhooks from manifest files with those from the API, in that order. */
-export function hookSource(store: ObjectStore, plugin: ManifestPlugin, manifests: (() => AdmissionManifests) | undefined): HookSource {
+export function hookSource(
+  store: ObjectStore,
+  plugin: ManifestPlugin,
+  manifests: (() => AdmissionManifests) | undefined,
+): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request, plugin) ? undefined : store);
   const both = listing(store, async (group, resource, ...rest) => {
     const others = await store.list(group, resource, ...rest);
