@@ -20,5 +20,5 @@ void t.test("targetOfClientConfig spreads calls over the ready endpoints of a Se
   const egress = { refusalOf: () => undefined } as unknown as Egress;
   const config = { service: { namespace: 'default', name: 'hook' } };
   const targets = await Promise.all(Array.from({ length: 100 }, () => targetOfClientConfig(config, store, egress)));
-  t.strictSame([...new Set(targets.map(({ endpoint }) => endpoint?.host))].sort(), ['192.0.2.1', '192.0.2.3']);
+  t.strictSame(new Set(targets.map(({ endpoint }) => endpoint?.host)), new Set(['192.0.2.1', '192.0.2.3']));
 });
