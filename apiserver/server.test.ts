@@ -282,3 +282,19 @@ void t.test('starting on a port in use fails with EADDRINUSE', async (t) => {
     message: `listen EADDRINUSE: address already in use 127.0.0.1:${server.server.port}`,
   });
 });
+
+void t.test('the default ServiceCIDR gets a second family, and ignores other changes of the flag', async (t) => {
+  const etcd = new MemoryEtcd();
+  const specAfterStart = async (...cidrs: string[]): Promise<unknown> => {
+    const server = await startTestServer({ etcdClient: etcd.client(), serviceClusterIpRange: cidrs.join() });
+    const { json } = await server.admin.request('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
+    await server.stop();
+    return json['spec'];
+  };
+  const ipv4 = '10.96.0.0/16';
+  const ipv6 = 'fd00:10:96::/112';
+  t.strictSame(await specAfterStart(ipv4), { cidrs: [ipv4] });
+  t.strictSame(await specAfterStart('10.96.0.0/12', ipv6), { cidrs: [ipv4] });
+  t.strictSame(await specAfterStart(ipv4, ipv6), { cidrs: [ipv4, ipv6] });
+  t.strictSame(await specAfterStart(ipv4), { cidrs: [ipv4, ipv6] });
+});

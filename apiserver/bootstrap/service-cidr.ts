@@ -3,6 +3,7 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import type { ServiceCIDR } from '../../api/types/networking-v1.ts';
 import type { PostStartHook } from './post-start-hook.ts';
 
 /** Returns the ServiceCIDR of the default range. It starts as Ready, because this server already allocates from it. */
@@ -28,14 +29,17 @@ function defaultServiceCidr(cidrs: readonly string[], now: string): KubeObject {
 
 /**
  * Creates the default ServiceCIDR from `ranges` (--service-cluster-ip-range).
- * If it already exists, it is left unchanged, even if its range differs.
+ * An existing one keeps its ranges, but gets the second family if the cluster becomes dual-stack.
  */
 export const serviceCidrHook = ({ prefix, store }: Storage, ranges: string): PostStartHook => ({
   name: 'start-kubernetes-service-cidr-controller',
   async run(_objects, signal) {
     signal.throwIfAborted();
-    await store.update(`${prefix}kubernetes`, (current) => ({
-      object: current?.object ?? defaultServiceCidr(familyItems(ranges), rfc3339(systemClock.nowMs())),
-    }));
+    const cidrs = familyItems(ranges);
+    await store.update(`${prefix}kubernetes`, (current) => {
+      const object = current?.object ?? defaultServiceCidr(cidrs, rfc3339(systemClock.nowMs()));
+      const hasOnlyFirst = (object as ServiceCIDR).spec?.cidrs?.join() === cidrs[0];
+      return { object: hasOnlyFirst ? { ...object, spec: { cidrs } } : object };
+    });
   },
 });
