@@ -74,6 +74,7 @@ export function writeOf({ ctx, entry, storage, services }: ResourceRequest, dryR
     bodyBytes: ctx.body.length,
     warn: (text) => ctx.reply.warn(text),
     annotate: (key, value) => ctx.audit?.annotate(key, value),
+    hasTimedOut: () => ctx.reply.sent,
   };
 }
 

@@ -1,4 +1,4 @@
-import { qualified } from '../../api/meta/status.ts';
+import { newTimeout, qualified } from '../../api/meta/status.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
 import type { AdmissionPlugin, AdmissionRequest } from './admission-plugin.ts';
@@ -32,6 +32,8 @@ export class AdmissionChain {
   async validate(request: AdmissionRequest): Promise<void> {
     for (const plugin of this.#phasesOf(request.entry).validating) {
       if (sees(plugin, request)) await plugin.validate?.(request);
+      // a slow webhook must not make a write take effect long after its 504
+      if (request.hasTimedOut?.()) throw newTimeout('admission did not complete within the allotted timeout');
     }
   }
 

@@ -27,6 +27,8 @@ export interface AdmissionRequest {
   readonly warn?: (text: string) => void;
   /** adds an annotation to the request's audit event */
   readonly annotate?: (key: string, value: string) => void;
+  /** true once the client has been told that its request timed out */
+  readonly hasTimedOut?: () => boolean;
   /** in the mutating phase: records which plugins must run again */
   readonly reinvocation?: Reinvocation;
 }

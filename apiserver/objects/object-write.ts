@@ -52,6 +52,7 @@ export interface ObjectWrite extends ObjectPlace {
   warn(text: string): void;
   /** adds an annotation to the request's audit event */
   annotate?(key: string, value: string): void;
+  readonly hasTimedOut?: AdmissionRequest['hasTimedOut'];
 }
 
 /** The object before a change. */
@@ -90,6 +91,7 @@ export const admissionRequest = (
   ...(options !== undefined && { options: optionsOf(write, options) }),
   warn: (text) => write.warn(text),
   annotate: (key, value) => write.annotate?.(key, value),
+  hasTimedOut: write.hasTimedOut,
   ...operation,
 });
 

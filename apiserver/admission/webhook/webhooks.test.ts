@@ -71,6 +71,20 @@ void t.test('validating webhooks', async (t) => {
     await removeAll(setup);
   });
 
+  await t.test('a write that times out while it waits for a webhook is not stored', async (t) => {
+    const path = '/api/v1/namespaces/default/configmaps';
+    hooks.at('/late', () => ({ allowed: false }));
+    await install(setup, 'validating', 'late', { timeoutSeconds: 1, failurePolicy: 'Ignore' });
+    await refused('a');
+    hooks.raw('/late', undefined);
+    const create = async (name: string, timeout: string): Promise<number> =>
+      (await server.admin.request('POST', `${path}?timeout=${timeout}`, { body: { metadata: { name } } })).status;
+    t.equal(await create('hasty', '100ms'), 504);
+    t.equal(await create('patient', '1m'), 201);
+    t.equal((await server.admin.request('GET', `${path}/hasty`)).status, 404);
+    await removeAll(setup);
+  });
+
   await t.test('failurePolicy decides the result when a webhook call fails or its response is invalid', async (t) => {
     const failing = async (name: string, change: object, wanted: RegExp): Promise<void> => {
       await install(setup, 'validating', name, change);
