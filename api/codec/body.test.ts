@@ -161,7 +161,7 @@ void t.test('YAML bodies decode like JSON; a duplicate key is a strict decoding 
   // CR line endings, as old Mac editors write them
   t.strictSame(decodeBody(encode(yaml.replaceAll('\n', '\r')), 'application/yaml', configMap), { object, warnings });
   t.strictSame(object['data'], { a: '2' });
-  t.strictSame(warnings, ['yaml: unmarshal errors:\n  line 7: key "a" already set in map']);
+  t.strictSame(warnings, ['line 7: key "a" already set in map']);
   t.match(
     messageOf(() => decodeBody(encode(yaml), 'application/yaml', configMap, 'Strict')),
     /strict decoding error/,

@@ -14,7 +14,7 @@ import { apiVersionOf, parseGroupVersion, schemaOf } from '../schema/schema.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
 import { JsonSyntaxError, scanJson } from './json-scanner.ts';
 import { decodeEnvelope, decodeRaw, ProtobufError } from './protobuf.ts';
-import { DecodeError, decodeStruct, goJsonType } from './strict.ts';
+import { DecodeError, decodeStruct, goJsonType, strictErrorsMax } from './strict.ts';
 import { parseYaml } from './yaml.ts';
 
 /** `?fieldValidation=` controls how unknown and duplicate fields are handled. A server's default is Warn. */
@@ -66,9 +66,11 @@ interface ReadText {
 
 const readJson = (text: string): ReadText => ({ ...scanJson(text), strictErrors: [] });
 
+const yamlErrorsHead = 'yaml: unmarshal errors:\n  ';
+
 function readYaml(text: string): ReadText {
   const { value, duplicates } = parseYaml(text);
-  const strictErrors = duplicates.length > 0 ? [`yaml: unmarshal errors:\n  ${duplicates.join('\n  ')}`] : [];
+  const strictErrors = duplicates.length > 0 ? [yamlErrorsHead + duplicates.join('\n  ')] : [];
   return { value, duplicates: new Map(), strictErrors };
 }
 
@@ -101,18 +103,34 @@ export function readBody(bytes: Uint8Array, mediaType: string, expected: GroupVe
   }
 }
 
-/** Returns `duplicate field "spec.ports[0].name"` for each duplicate field. */
-export function duplicateFields(
-  value: unknown,
-  duplicates: ReadonlyMap<object, ReadonlySet<string>>,
-  path = '',
+const pathLengthMax = 1024;
+
+/** Returns `duplicate field "spec.ports[0].name"` for each duplicate field, up to a limit. */
+export function duplicateFields(root: unknown, duplicates: ReadonlyMap<object, ReadonlySet<string>>): string[] {
+  const errors: string[] = [];
+  const visit = (value: unknown, parent: string): void => {
+    if (value === null || typeof value !== 'object') return;
+    for (const [key, field] of Object.entries(value)) {
+      if (errors.length === strictErrorsMax) return;
+      const step = Array.isArray(value) ? `[${key}]` : parent === '' ? key : `.${key}`;
+      const path = (parent + step).slice(0, pathLengthMax);
+      if (duplicates.get(value)?.has(key)) errors.push(`duplicate field ${goQuote(path)}`);
+      visit(field, path);
+    }
+  };
+  if (duplicates.size > 0) visit(root, '');
+  return errors;
+}
+
+/** Returns the warnings about unknown and duplicate fields. With Strict, it throws the error of `refuse` instead. */
+export function fieldWarnings(
+  strictErrors: readonly string[],
+  validation: FieldValidation,
+  refuse: (why: string) => StatusError,
 ): string[] {
-  if (duplicates.size === 0 || value === null || typeof value !== 'object') return [];
-  if (Array.isArray(value)) return value.flatMap((item, i) => duplicateFields(item, duplicates, `${path}[${i}]`));
-  const join = (key: string): string => (path === '' ? key : `${path}.${key}`);
-  const own = Array.from(duplicates.get(value) ?? [], (key) => `duplicate field ${goQuote(join(key))}`);
-  const nested = Object.entries(value).flatMap(([key, field]) => duplicateFields(field, duplicates, join(key)));
-  return [...own, ...nested];
+  if (validation === 'Ignore' || strictErrors.length === 0) return [];
+  if (validation === 'Strict') throw refuse(`strict decoding error: ${strictErrors.join(', ')}`);
+  return strictErrors.flatMap((error) => error.replace(yamlErrorsHead, '').split('\n  '));
 }
 
 function decodeText(
@@ -131,15 +149,14 @@ function decodeText(
   try {
     const decoded = decodeStruct(input.value, schema, input.duplicates);
     object = decoded.object;
+    // Kubernetes converts YAML to JSON with sorted keys.
+    if (mediaType === 'application/yaml') decoded.strictErrors.sort();
     strictErrors = [...input.strictErrors, ...decoded.strictErrors];
   } catch (error) {
     throw isInputError(error) ? cannot(error.message) : error;
   }
   checkExpected(gvk, expected);
-  if (validation === 'Strict' && strictErrors.length > 0) {
-    throw cannot(`strict decoding error: ${strictErrors.join(', ')}`);
-  }
-  return { object: withKind(object, gvk), warnings: validation === 'Warn' ? strictErrors : [] };
+  return { object: withKind(object, gvk), warnings: fieldWarnings(strictErrors, validation, cannot) };
 }
 
 /** Sets apiVersion and kind of an object that was just decoded. */
@@ -225,6 +242,9 @@ function decodeProtobuf(bytes: Uint8Array, expected: GroupVersionKind): JsonObje
   }
 }
 
+export const invalidPatch = (patched: unknown, why: string): StatusError =>
+  newInvalid({ group: '', kind: '' }, '', [invalid('patch', JSON.stringify(patched), why)]);
+
 /**
  * Normalizes a patched object as decoding in Go would (see go-values.ts). Throws StatusError 422 if it is not a valid
  * `gvk` or, with Strict, if it has unknown fields.
@@ -233,17 +253,13 @@ export function decodePatched(
   value: unknown,
   gvk: GroupVersionKind,
   validation: FieldValidation = 'Warn',
-  refuse = (why: string): StatusError =>
-    newInvalid({ group: '', kind: '' }, '', [invalid('patch', JSON.stringify(value), why)]),
+  refuse = (why: string): StatusError => invalidPatch(value, why),
 ): DecodedBody {
   const schema = schemaOf(gvk);
   if (schema === undefined) throw newBadRequest(notRegistered(gvk));
   try {
     const { object, strictErrors } = decodeStruct(value, schema);
-    if (validation === 'Strict' && strictErrors.length > 0) {
-      throw refuse(`strict decoding error: ${strictErrors.join(', ')}`);
-    }
-    return { object: withKind(object, gvk), warnings: validation === 'Warn' ? strictErrors : [] };
+    return { object: withKind(object, gvk), warnings: fieldWarnings(strictErrors.sort(), validation, refuse) };
   } catch (error) {
     throw isInputError(error) ? refuse(error.message) : error;
   }

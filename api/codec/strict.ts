@@ -25,7 +25,7 @@ export interface StructDecoding {
 }
 
 /** the maximum number of reported errors */
-const strictErrorsMax = 100;
+export const strictErrorsMax = 100;
 
 interface Context {
   readonly duplicates: ReadonlyMap<object, ReadonlySet<string>>;

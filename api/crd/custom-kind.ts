@@ -1,6 +1,6 @@
 /** Decodes, defaults and validates objects of one version of a custom kind. It does no I/O. */
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';
-import { duplicateFields, readBody } from '../codec/body.ts';
+import { duplicateFields, fieldWarnings, invalidPatch, readBody } from '../codec/body.ts';
 import { plain } from '../codec/json-scanner.ts';
 import { DecodeError } from '../codec/strict.ts';
 import { isObject } from '../../base/json-object.ts';
@@ -8,7 +8,7 @@ import { invalid, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
-import { newBadRequest, newInvalid, newUnsupportedMediaType, type StatusError } from '../meta/status.ts';
+import { newBadRequest, newUnsupportedMediaType, type StatusError } from '../meta/status.ts';
 import { TimeError } from '../meta/time.ts';
 import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { CustomResourceSubresourceScale } from '../types/apiextensions-v1.ts';
@@ -86,27 +86,19 @@ export class CustomKind {
         `the API version in the data (${found}) does not match the expected API version (${expected})`,
       );
     }
-    if (validation === 'Strict' && strictErrors.length > 0) {
-      throw refuse(`strict decoding error: ${strictErrors.join(', ')}`);
-    }
-    return { object, warnings: validation === 'Warn' ? strictErrors : [] };
+    return { object, warnings: fieldWarnings(strictErrors, validation, refuse) };
   }
 
   /** Decodes the result of a patch. Throws StatusError 422. */
-  decodePatched(value: unknown, validation: FieldValidation): DecodedBody {
-    const refuse = (why: string): StatusError =>
-      newInvalid({ group: '', kind: '' }, '', [invalid('patch', JSON.stringify(value), why)]);
+  decodePatched(value: unknown): DecodedBody {
+    const refuse = (why: string): StatusError => invalidPatch(value, why);
     if (!isObject(value)) throw refuse('json: cannot unmarshal into Go value of type map[string]interface {}');
     for (const field of ['apiVersion', 'kind']) {
       if (typeof value[field] !== 'string' || value[field] === '')
         throw refuse(`Object '${field}' is missing in '${JSON.stringify(value)}'`);
     }
     const { object, unknown } = this.#coerce(value, refuse);
-    const strictErrors = unknown.map((path) => `unknown field ${goQuote(path)}`);
-    if (validation === 'Strict' && strictErrors.length > 0) {
-      throw refuse(`strict decoding error: ${strictErrors.join(', ')}`);
-    }
-    return { object, warnings: validation === 'Warn' ? strictErrors : [] };
+    return { object, warnings: unknown.map((path) => `unknown field ${goQuote(path)}`) };
   }
 
   /**

@@ -1,9 +1,12 @@
 /** Applies the body of a PATCH request (JSON, merge or strategic merge patch) to an object. */
-import { decodePatched } from '../codec/body.ts';
+import { isObject } from '../../base/json-object.ts';
+import { decodePatched, duplicateFields, fieldWarnings, invalidPatch } from '../codec/body.ts';
 import type { CustomKind } from '../crd/custom-kind.ts';
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';
 import { JsonSyntaxError, plain, scanJson } from '../codec/json-scanner.ts';
+import { strictErrorsMax } from '../codec/strict.ts';
 import { clone } from '../meta/clone.ts';
+import { goQuote } from '../meta/go-text.ts';
 import { newBadRequest } from '../meta/status.ts';
 import { typeOf } from '../schema/schema.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
@@ -21,10 +24,29 @@ export const patchMediaTypes: Readonly<Record<string, PatchKind>> = {
 
 const utf8 = new TextDecoder('utf-8');
 
+export interface Patch {
+  readonly kind: PatchKind;
+  readonly value: unknown;
+  /** the duplicate and unknown fields of the patch itself */
+  readonly strictErrors?: readonly string[];
+}
+
+const operationFields: readonly string[] = ['op', 'path', 'from', 'value'];
+
+const unknownFields = (operation: unknown, index: number): string[] =>
+  Object.keys(isObject(operation) ? operation : {})
+    .filter((key) => !operationFields.includes(key))
+    .map((key) => `unknown field ${goQuote(`[${index}].${key}`)}`);
+
 /** Parses the body. Throws StatusError 400. */
-export function parsePatch(body: Uint8Array, kind: PatchKind): unknown {
+export function parsePatch(body: Uint8Array, kind: PatchKind): Patch {
   try {
-    return plain(scanJson(utf8.decode(body)).value);
+    const scanned = scanJson(utf8.decode(body));
+    const duplicates = duplicateFields(scanned.value, scanned.duplicates);
+    const value = plain(scanned.value);
+    if (kind !== 'json' || !Array.isArray(value)) return { kind, value, strictErrors: duplicates };
+    const errors = [...value.flatMap(unknownFields), ...duplicates].slice(0, strictErrorsMax);
+    return { kind, value, strictErrors: errors.map((error) => `json patch ${error}`) };
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error;
     throw newBadRequest(kind === 'strategic' ? error.message : `error decoding patch: ${error.message}`);
@@ -33,17 +55,18 @@ export function parsePatch(body: Uint8Array, kind: PatchKind): unknown {
 
 /** Returns a patched copy of `current`, as Go would serialize it (see codec/go-values.ts). Throws StatusError. */
 export function applyPatch(
-  kind: PatchKind,
   current: JsonObject,
-  patch: unknown,
+  { kind, value: patch, strictErrors = [] }: Patch,
   gvk: GroupVersionKind,
   validation: FieldValidation = 'Warn',
   custom?: CustomKind,
 ): DecodedBody {
   const value = patched(kind, current, patch, gvk);
-  if (custom === undefined) return decodePatched(value, gvk, validation);
   // A merge patch shares the unchanged fields with `current`, and custom objects are pruned and defaulted in place.
-  return custom.decodePatched(kind === 'merge' ? clone(value) : value, validation);
+  const { object, warnings } =
+    custom?.decodePatched(kind === 'merge' ? clone(value) : value) ?? decodePatched(value, gvk);
+  const errors = [...strictErrors, ...warnings];
+  return { object, warnings: fieldWarnings(errors, validation, (why) => invalidPatch(value, why)) };
 }
 
 function patched(kind: PatchKind, current: JsonObject, patch: unknown, gvk: GroupVersionKind): unknown {

@@ -183,16 +183,11 @@ void t.test('parsePatch parses the body, and applyPatch checks the result agains
   const gvk = { group: '', version: 'v1', kind: 'ConfigMap' };
   const current = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { a: 'b' } };
   const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-  const { object, warnings } = applyPatch(
-    'merge',
-    current,
-    parsePatch(bytes('{"data":{"c":"d"},"foo":1}'), 'merge'),
-    gvk,
-  );
+  const { object, warnings } = applyPatch(current, parsePatch(bytes('{"data":{"c":"d"},"foo":1}'), 'merge'), gvk);
   t.strictSame(object['data'], { a: 'b', c: 'd' });
   t.strictSame(warnings, ['unknown field "foo"']);
   t.throws(() => parsePatch(bytes('{'), 'merge'), { message: 'error decoding patch: unexpected end of JSON input' });
-  t.throws(() => applyPatch('merge', current, { data: { c: 1 } }, gvk), {
+  t.throws(() => applyPatch(current, { kind: 'merge', value: { data: { c: 1 } } }, gvk), {
     message: /cannot unmarshal number into Go struct field ConfigMap.data of type string/,
   });
   t.end();
@@ -254,8 +249,30 @@ void t.test('defaults of a patched custom object do not reach the object before 
     schema: { type: 'object', properties: { spec } },
   });
   const current = { apiVersion: 'example.com/v2', kind: 'Box', metadata: { name: 'a' }, spec: {} };
-  const { object } = applyPatch('merge', current, {}, gvk, 'Warn', custom);
+  const { object } = applyPatch(current, { kind: 'merge', value: {} }, gvk, 'Warn', custom);
   custom.applyDefaults(object);
   t.strictSame([current.spec, object['spec']], [{}, { size: 1 }]);
+  t.end();
+});
+
+void t.test('fieldValidation covers the duplicate and unknown fields of the patch itself', (t) => {
+  const gvk = { group: '', version: 'v1', kind: 'ConfigMap' };
+  const twice = '{"data":{"a":"1"},"data":{"b":"2"}}';
+  const cases = [
+    ['merge', twice, 'duplicate field "data"'],
+    ['strategic', twice, 'duplicate field "data"'],
+    ['json', '[{"op":"add","path":"/x","path":"/data","value":{}}]', 'json patch duplicate field "[0].path"'],
+    ['json', '[{"op":"add","path":"/data","value":{},"to":1}]', 'json patch unknown field "[0].to"'],
+  ] as const;
+  for (const [kind, text, warning] of cases) {
+    const patch = parsePatch(Buffer.from(text), kind);
+    t.strictSame(applyPatch({}, patch, gvk).warnings, [warning]);
+    t.strictSame(applyPatch({}, patch, gvk, 'Ignore').warnings, []);
+    t.throws(() => applyPatch({}, patch, gvk, 'Strict'), { code: 422, message: `strict decoding error: ${warning}` });
+  }
+  const many = `{"${'k'.repeat(5000)}":[${Array(500).fill(twice).join()}]}`;
+  const { strictErrors = [] } = parsePatch(Buffer.from(many), 'merge');
+  t.equal(strictErrors.length, 100);
+  t.ok(strictErrors.every(({ length }) => length < 2000));
   t.end();
 });

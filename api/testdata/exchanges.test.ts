@@ -183,14 +183,14 @@ void t.test('patches give the same results as on a real server', (t) => {
   for (const title of ['deployment strategic patch adds container', 'deployment json patch']) {
     const { request, response } = named(title);
     const kind = patchMediaTypes[request.contentType ?? ''] ?? 'merge';
-    const patched = applyPatch(kind, current, parsePatch(bytes(request.body), kind), gvk);
+    const patched = applyPatch(current, parsePatch(bytes(request.body), kind), gvk);
     current = applyDefaults(patched.object, gvk);
     t.ok(deepEqual(withoutServerParts(current), withoutServerParts(response)), title);
   }
   const { request, response } = named('bad: json patch test fails');
   const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { a: 'z' } };
   const status = caught(() =>
-    applyPatch('json', config, request.body, { group: '', version: 'v1', kind: 'ConfigMap' }),
+    applyPatch(config, { kind: 'json', value: request.body }, { group: '', version: 'v1', kind: 'ConfigMap' }),
   );
   t.strictSame(status, response, 'a failed test operation');
   t.end();

@@ -43,13 +43,12 @@ export function patcherOf(
   validation: FieldValidation,
   custom?: CustomKind,
 ): Patcher {
-  const kind = patchKindOf(ctx, custom);
-  const patch = parsePatch(ctx.body, kind);
+  const patch = parsePatch(ctx.body, patchKindOf(ctx, custom));
   const namesManaged = utf8.decode(ctx.body).includes('managedFields');
   return (current) => {
     // managedFields are computed again afterwards, so the patch needs them only if it mentions them
     const shown = namesManaged ? current : withoutManagedFields(current);
-    const { object, warnings } = applyPatch(kind, shown, patch, gvk, validation, custom);
+    const { object, warnings } = applyPatch(shown, patch, gvk, validation, custom);
     for (const warning of warnings) ctx.reply.warn(warning);
     return object;
   };

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { applyPatch } from '../../../api/patch/apply-patch.ts';
+import { applyPatch, parsePatch } from '../../../api/patch/apply-patch.ts';
 import type { PodCondition, PodStatus } from '../../../api/types/core-v1.ts';
 import { statusPatch } from './status-patch.ts';
 
@@ -12,7 +12,9 @@ function applied(before: PodStatus, wanted: PodStatus): unknown {
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, status: before };
   return patch === undefined
     ? 'unchanged'
-    : applyPatch('strategic', object, JSON.parse(JSON.stringify({ status: patch })), pod, 'Ignore').object['status'];
+    : applyPatch(object, parsePatch(Buffer.from(JSON.stringify({ status: patch })), 'strategic'), pod, 'Ignore').object[
+        'status'
+      ];
 }
 
 const ready: PodCondition = { type: 'Ready', status: 'True', lastTransitionTime: since };
