@@ -1,8 +1,8 @@
 import type { RequestContext } from '../request/request-context.ts';
 
-/** Returns `application/json` for `application/json; charset=utf-8`. Defaults to JSON if the header is missing. */
+/** Returns `application/json` for `application/json; charset=utf-8`. Defaults to JSON if the header is missing or empty. */
 export const mediaTypeOf = ({ headers }: Pick<RequestContext, 'headers'>): string =>
-  (headers['content-type'] ?? 'application/json').split(';')[0]?.trim().toLowerCase() ?? '';
+  (headers['content-type'] || 'application/json').split(';')[0]?.trim().toLowerCase() ?? '';
 
 /** The media type of server-side apply. We refuse `application/apply-patch+cbor`, as kube-apiserver does by default. */
 export const applyMediaType = 'application/apply-patch+yaml';
