@@ -55,6 +55,7 @@ async function scaled(request: ResourceRequest, access: ScaleAccess<KubeObject>)
   const { verb } = ctx.info;
   if (verb === 'get') return scaleOf(access, (await getObject(placeOf(request))).object);
   if (verb !== 'update' && verb !== 'patch') throw newMethodNotAllowed();
+  if (verb === 'patch' && !isApply(ctx)) patchKindOf(ctx, request.entry.custom);
   const options = writeOptions(ctx, verb === 'update' ? 'UpdateOptions' : 'PatchOptions');
   return changeScale(writeOf(request, options.dryRun), access, scaleMaker(request, options));
 }
@@ -63,12 +64,11 @@ const scaleScope = fieldScopeOfKind(scaleKind, 'scale');
 
 /** Reads the request once, and returns a function that computes the new Scale from the current one. */
 function scaleMaker(request: ResourceRequest, options: WriteOptions): (live: KubeObject) => KubeObject {
-  const { ctx, entry, services } = request;
+  const { ctx, services } = request;
   if (ctx.info.verb === 'patch' && isApply(ctx)) {
     const apply = applierOf(ctx, options, services.clock);
     return (live) => apply(live, scaleScope);
   }
-  if (ctx.info.verb === 'patch') patchKindOf(ctx, entry.custom);
   const body = ctx.info.verb === 'update' ? objectOf(ctx, scaleKind, options) : undefined;
   const scaleFrom = body === undefined ? patcherOf(ctx, scaleKind, options.fieldValidation) : () => body;
   return (live) => manageUpdate(scaleScope, live, scaleFrom(live), managerOf(ctx), rfc3339(services.clock.nowMs()));

@@ -41,6 +41,16 @@ void t.test('server-side apply', async (t) => {
   t.teardown(() => server.stop());
   const { admin } = server;
 
+  await t.test('an apply in CBOR gets 415, also with the option force', async (t) => {
+    const request = { body: {}, contentType: 'application/apply-patch+cbor' };
+    for (const path of ['x', 'x/scale']) {
+      t.equal(
+        (await admin.request('PATCH', `${deployments}/${path}?fieldManager=one&force=true`, request)).status,
+        415,
+      );
+    }
+  });
+
   await t.test('apply creates a missing object, and its manager owns the applied fields', async (t) => {
     const made = await apply(admin, `${deployments}/new`, deployment('new'));
     t.equal(made.status, 201, made.text);

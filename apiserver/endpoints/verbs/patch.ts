@@ -58,8 +58,9 @@ export async function patch(request: ResourceRequest): Promise<void> {
   if (isApply(request.ctx)) return apply(request);
   const { ctx, entry, services } = request;
   const form = negotiateOrThrow(ctx, entry);
-  const options = writeOptions(ctx, 'PatchOptions');
+  // The valid options depend on the media type, so check it first.
   patchKindOf(ctx, entry.custom);
+  const options = writeOptions(ctx, 'PatchOptions');
   const patcher = (): Patcher => patcherOf(ctx, gvkOf(entry), options.fieldValidation, entry.custom?.kind);
   const write = writeOf(request, options.dryRun);
   // Defer calling `patcher()`, which parses the body, if the body is large: `makeLarge` parses it on another thread.
