@@ -92,7 +92,7 @@ export interface KindRules<T> {
   /** true if something other than `metadata.finalizers` blocks the removal of a deleted object */
   readonly heldBy?: (object: T) => boolean;
   /** changes an object when it is marked as deleted */
-  readonly markDeleted?: (object: T) => void;
+  readonly markDeleted?: (object: T, old: T) => void;
 
   /**
    * the action that handles each subresource. A request to a subresource without an action reads or updates the object

@@ -273,8 +273,9 @@ void t.test('custom resources', async (t) => {
     const held = { metadata: { name: 'held', finalizers: ['example.com/hold'] } };
     await post(cronTab('held', { image: 'x' }, held));
     const name = `${definitionsPath}/crontabs.stable.example.com`;
-    t.match((await admin.request('DELETE', name)).json, {
-      metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
+    const { json: deleted } = await admin.request('DELETE', `${name}?propagationPolicy=Foreground`);
+    t.strictSame(deleted.metadata?.finalizers, ['customresourcecleanup.apiextensions.k8s.io'], 'no foregroundDeletion');
+    t.match(deleted, {
       status: {
         conditions: [Object, Object, { type: /^Terminating$/, status: /^True$/, reason: /^InstanceDeletionPending$/ }],
       },

@@ -91,7 +91,7 @@ function afterDelete(entry: ResourceEntry, current: KubeObject, options: DeleteO
     metadata.deletionTimestamp = rfc3339(nowMs + graceSeconds * 1000);
     metadata.deletionGracePeriodSeconds = graceSeconds;
     if (before.generation) metadata.generation = before.generation + 1;
-    entry.markDeleted?.(next);
+    entry.markDeleted?.(next, current);
     return next;
   }
   const earlier = before.deletionGracePeriodSeconds ?? 0;

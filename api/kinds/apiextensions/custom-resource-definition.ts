@@ -68,16 +68,13 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
     recordStorageVersion(object);
   },
   /** Adds the cleanup finalizer. A controller deletes the custom objects and then removes the finalizer. */
-  markDeleted(object) {
-    const finalizers = object.metadata?.finalizers ?? [];
-    if (!finalizers.includes(cleanupFinalizer)) {
-      object.metadata = { ...object.metadata, finalizers: [...finalizers, cleanupFinalizer] };
-    }
-    // The caller has incremented the generation and set a grace period, as for other kinds. Undo both for a CRD.
-    const { deletionGracePeriodSeconds: _, ...metadata } = object.metadata ?? {};
-    object.metadata = { ...metadata, generation: (metadata.generation ?? 1) - 1 };
+  markDeleted(object, old) {
+    // Unlike other kinds, a CRD keeps its generation, has no grace period and ignores the propagation policy.
+    const finalizers = [...new Set(old.metadata?.finalizers).add(cleanupFinalizer)];
+    const deletionTimestamp = object.metadata?.deletionTimestamp ?? '';
+    object.metadata = { ...old.metadata, finalizers, deletionTimestamp };
     const { status } = definitionOf(object);
-    object.status = withCondition(status, deletionPending, object.metadata?.deletionTimestamp ?? '');
+    object.status = withCondition(status, deletionPending, deletionTimestamp);
   },
   columns: {
     cells(object) {
