@@ -33,6 +33,11 @@ interface Case {
 const cases: readonly Case[] = [
   { title: 'no candidates', candidates: [] },
   {
+    title: 'a new candidate without a renewTime is pinged',
+    candidates: [{ ...candidate('a'), spec: { leaseName: 'l', strategy, binaryVersion: '1.37.0' } }],
+    ping: ['a'],
+  },
+  {
     title: 'the first candidate leads at once',
     candidates: [candidate('a')],
     wanted: { holderIdentity: 'a', strategy },

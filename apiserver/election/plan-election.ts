@@ -26,7 +26,8 @@ const zero: Semver = { numbers: [0n, 0n, 0n], prerelease: [] };
 
 const timeOf = (text: string | undefined): number => (text ? Date.parse(text) : -Infinity);
 
-export const isGone = ({ spec }: Candidate, nowMs: number): boolean => timeOf(spec.renewTime) + candidateMs < nowMs;
+export const isGone = ({ spec, metadata }: Candidate, nowMs: number): boolean =>
+  timeOf(spec.renewTime ?? metadata?.creationTimestamp) + candidateMs < nowMs;
 
 /** Returns the strategy of the candidates with the newest binary version; undefined if those candidates disagree. */
 function strategyOf(candidates: readonly Candidate[]): string | undefined {
