@@ -19,8 +19,12 @@ export const partialOf = (object: KubeObject): KubeObject => ({
   metadata: object.metadata,
 });
 
-function includeOf(ctx: RequestContext): TableOptions['includeObject'] {
+export const initialEventsEnd = 'k8s.io/initial-events-end';
+
+function includeOf(ctx: RequestContext, first: KubeObject | undefined): TableOptions['includeObject'] {
   const asked = ctx.query.get('includeObject');
+  // A streaming list ends with a bookmark, which clients recognize only by its annotation.
+  if (asked === 'None' && first?.metadata?.annotations?.[initialEventsEnd] === 'true') return 'Metadata';
   return asked === 'None' || asked === 'Object' ? asked : 'Metadata';
 }
 
@@ -31,7 +35,7 @@ export function tableOf(
   objects: readonly KubeObject[],
   options: Omit<TableOptions, 'includeObject'>,
 ): KubeObject {
-  const table = printer.table(entry.info, objects, { includeObject: includeOf(ctx), ...options });
+  const table = printer.table(entry.info, objects, { includeObject: includeOf(ctx, objects[0]), ...options });
   return table as unknown as KubeObject;
 }
 

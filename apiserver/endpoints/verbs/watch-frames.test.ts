@@ -1,5 +1,6 @@
 import t from 'tap';
-import { entryFor } from '../../registry/registry.ts';
+import { tablePrinter } from '../../printers/table-printer.ts';
+import { entries, entryFor } from '../../registry/registry.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import { CachedObject } from '../../storage/cached-object.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
@@ -31,5 +32,15 @@ void t.test('plain JSON is sent as it is stored, without decoding it', (t) => {
   t.strictSame(sent(json), { object: whole, isDecoded: false });
   const { managedFields: _, ...slim } = whole.metadata;
   t.strictSame(sent({ ...json, slim: true }), { object: { ...whole, metadata: slim }, isDecoded: false });
+  t.end();
+});
+
+void t.test('with includeObject=None, a Table of any kind still marks the end of the initial events', (t) => {
+  const ctx = { query: new URLSearchParams('includeObject=None') } as unknown as RequestContext;
+  for (const entry of entries) {
+    const frames = new WatchFrames(ctx, entry, { ...json, as: 'table' }, tablePrinter, () => 0);
+    t.match(Buffer.from(frames.bookmark(7, true)).toString(), /"k8s.io\/initial-events-end":"true"/, entry.info.kind);
+    t.match(Buffer.from(frames.bookmark(8, false)).toString(), /"object":null/);
+  }
   t.end();
 });

@@ -9,7 +9,7 @@ import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { CachedObject } from '../../storage/cached-object.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
 import { encodeLarge } from '../large-bodies.ts';
-import { partialOf, tableOf } from '../answer.ts';
+import { initialEventsEnd, partialOf, tableOf } from '../answer.ts';
 import type { Form } from '../negotiation.ts';
 import { gvkOf } from '../../registry/resource-names.ts';
 import { inRequestedVersion } from '../../objects/stored-version.ts';
@@ -84,7 +84,7 @@ export class WatchFrames {
   }
 
   bookmark(revision: number, endsInitialEvents: boolean): Uint8Array {
-    const annotations = endsInitialEvents ? { 'k8s.io/initial-events-end': 'true' } : undefined;
+    const annotations = endsInitialEvents ? { [initialEventsEnd]: 'true' } : undefined;
     const { info } = this.#entry;
     const object: KubeObject = {
       kind: info.kind,
