@@ -1,6 +1,6 @@
 import type { RequestContext } from '../request/request-context.ts';
 
-/** Returns `application/json` for `application/json; charset=utf-8`. Defaults to JSON if the header is missing or empty. */
+/** Returns `application/json` for `application/json; charset=utf-8`. A missing or empty header means JSON. */
 export const mediaTypeOf = ({ headers }: Pick<RequestContext, 'headers'>): string =>
   (headers['content-type'] || 'application/json').split(';')[0]?.trim().toLowerCase() ?? '';
 
