@@ -128,3 +128,13 @@ void t.test('an owner reference with a wrong namespace (which causes an event), 
     return store.find(secrets, 'default', name)?.metadata?.ownerReferences ?? [];
   }
 });
+
+void t.test('a second foreground deletion of a terminating object ends like the first', async (test) => {
+  const { store, create, patch } = await startCluster(test, options);
+  const finalizers = ['example.com/x', 'foregroundDeletion'];
+  const isDone = () => store.find(secrets, 'default', 's')?.metadata?.finalizers?.length === 1;
+  create(secrets, { metadata: { name: 's', finalizers, deletionTimestamp: '2026-01-01T00:00:00Z' } });
+  await eventually('the first one ends', isDone);
+  patch(secrets, 's', { metadata: { finalizers } });
+  await test.resolves(eventually('the second one ends', isDone));
+});

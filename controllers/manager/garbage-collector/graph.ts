@@ -95,11 +95,12 @@ export class OwnerGraph {
     this.#relink(node, ownerReferences, effects);
     const isLeaving = deletionTimestamp !== undefined;
     if (isLeaving && finalizers.includes(orphanFinalizer)) effects.orphan.add(uid);
-    if (isLeaving && finalizers.includes(foregroundFinalizer) && !node.isDeletingDependents) {
-      node.isDeletingDependents = true;
-      effects.examine.add(uid);
+    // Another delete request can add the finalizer again, and a new list may hide that it was gone in between.
+    const isWaiting = isLeaving && finalizers.includes(foregroundFinalizer);
+    if (isWaiting) effects.examine.add(uid);
+    if (isWaiting && !node.isDeletingDependents)
       for (const dependent of node.dependents) effects.examine.add(dependent);
-    }
+    node.isDeletingDependents = isWaiting;
     node.isBeingDeleted ||= isLeaving;
     return effects;
   }
