@@ -109,3 +109,25 @@ void t.test('an event reports that a new retention policy was applied to a podâ€
   await eventually('the event is there', () => update() !== undefined);
   test.equal(update()?.message, 'Update Pod web-0 in StatefulSet web successful');
 });
+
+void t.test(
+  'a set reports a generation as observed only after its claims follow the retention policy',
+  async (test) => {
+    const controllers = ['statefulset-controller'];
+    const { create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+    const spec = {
+      replicas: 1,
+      selector: { matchLabels: { app: 'web' } },
+      template: template('web:1'),
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+    };
+    create(statefulSets, { metadata: { name: 'web' }, spec });
+    const claim = () => list(persistentVolumeClaims)[0]?.metadata;
+    const set = () => list(statefulSets)[0];
+    await eventually('the claim has an owner', () => !!claim()?.ownerReferences && set()?.status?.replicas === 1);
+    patch(statefulSets, 'web', { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } } });
+    await eventually('both are updated', () => !claim()?.ownerReferences && set()?.status?.observedGeneration === 2);
+    test.ok(Number(claim()?.resourceVersion) < Number(set()?.metadata?.resourceVersion));
+  },
+);

@@ -99,10 +99,14 @@ class Members {
     const current = known.find((other) => nameOf(other) === set.status?.currentRevision) ?? revision;
     const nowMs = this.#clock.nowMs();
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
-    await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
-    // The garbage collector may be orphaning the claims. If the set took them back, they would be deleted with it.
-    if (set.metadata?.deletionTimestamp) return undefined;
-    for (const pod of pods) await this.#keepMember(set, pod);
+    try {
+      // The garbage collector may be orphaning the claims. If the set took them back, they would be deleted with it.
+      if (set.metadata?.deletionTimestamp) return undefined;
+      for (const pod of pods) await this.#keepMember(set, pod);
+    } finally {
+      // The claims come first, because a client may delete the set once the status confirms a new retention policy.
+      await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
+    }
     if (mayManage) await this.#carryOut(set, planPods(view), known);
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
