@@ -4,6 +4,7 @@ import type { Job, JobSpec } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { events, jobs, pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
+import { controllerRef } from '../claim.ts';
 import { startCluster } from '../testing/cluster.ts';
 import { trackingFinalizer } from './view.ts';
 
@@ -72,4 +73,19 @@ void t.test('a Job with activeDeadlineSeconds: 0 fails without creating a pod', 
   const { server, condition } = await start(test, { activeDeadlineSeconds: 0 });
   await eventually('failed', () => condition('Failed')?.reason === 'DeadlineExceeded');
   test.notOk(server.requests.some((line) => line.startsWith('POST') && line.includes('/pods')));
+});
+
+void t.test('pods of another Job controller keep their finalizer', async (test) => {
+  const { create, patch, list, job, tracked } = await start(test, { managedBy: 'example.com/other' });
+  const add = (name: string, ownerReferences: object[]) =>
+    create(pods, {
+      metadata: { name, ownerReferences, finalizers: [trackingFinalizer], deletionTimestamp: '2026-01-01T00:00:00Z' },
+    });
+  const owner = controllerRef(jobs, job() ?? {});
+  patch(jobs, 'j', { status: { conditions: [{ type: 'Complete', status: 'True' }] } });
+  add('managed', [owner]);
+  add('foreign', [{ ...owner, apiVersion: 'example.com/v1', uid: 'other' }]);
+  add('orphan', []);
+  await eventually('the orphan is gone', () => list(pods).every(({ metadata }) => metadata?.name !== 'orphan'));
+  test.equal(tracked(), 2);
 });

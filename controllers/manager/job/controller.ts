@@ -23,12 +23,11 @@ import { jobPod } from './job-pod.ts';
 import { leftoverPodController, releasePod } from './leftover-pods.ts';
 import { countsOf, isComplete, planPods, untilDeadlineMs, verdictOf } from './plan.ts';
 import type { PodCounts, Verdict } from './plan.ts';
-import { isJobFinished, isSuspended, isTracked, observeJob, trackingFinalizer } from './view.ts';
+import { isJobFinished, isManagedHere, isSuspended, isTracked, observeJob, trackingFinalizer } from './view.ts';
 import type { JobView } from './view.ts';
 
 /** Pod events within this time share one sync and one write of the status. */
 const batchMs = 100;
-const ownName = 'kubernetes.io/job-controller';
 
 const completed: Verdict = {
   outcome: 'Complete',
@@ -99,7 +98,7 @@ class JobRuns {
       this.forget(key);
       return undefined;
     }
-    if ((job.spec?.managedBy ?? ownName) !== ownName) return undefined;
+    if (!isManagedHere(job)) return undefined;
     // Wait until the cache shows our last status write. A stale status does not count some finished pods, so we would
     // create replacements for them.
     if (this.#written.isStale(job)) return undefined;

@@ -1,14 +1,14 @@
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ifFound } from '../../../client/api-errors.ts';
-import { jobs, pods } from '../../../client/resources.ts';
+import { apiVersionOf, jobs, pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { ResourceClient } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import type { OwnedPods } from '../owned-pods.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
-import { isJobFinished, isTracked, trackingFinalizer } from './view.ts';
+import { isJobFinished, isManagedHere, isTracked, trackingFinalizer } from './view.ts';
 
 /** Removes the Job tracking finalizer from a pod, so that the pod can be deleted. */
 export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise<void> {
@@ -17,7 +17,7 @@ export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise
   if (isTracked(pod)) await ifFound(client.patch(name, 'strategic', change, namespace));
 }
 
-const isOver = (job: Job | undefined): boolean => job === undefined || isJobFinished(job);
+const isOver = (job: Job | undefined): boolean => job === undefined || (isJobFinished(job) && isManagedHere(job));
 
 /** Removes the tracking finalizer from pods that no Job will count: their Job is missing, finished or deleted. */
 export function leftoverPodController(context: ControllerContext, owned: OwnedPods<Job>): Controller {
@@ -40,7 +40,8 @@ export function leftoverPodController(context: ControllerContext, owned: OwnedPo
       }),
     ],
     async reconcile(pod) {
-      const isOurs = (controllerOf(pod)?.kind ?? jobs.kind) === jobs.kind;
+      const owner = controllerOf(pod);
+      const isOurs = !owner || (owner.kind === jobs.kind && owner.apiVersion === apiVersionOf(jobs));
       if (isOurs && isOver(owned.ownerOf(pod))) await releasePod(client, pod);
     },
   });

@@ -45,6 +45,9 @@ export interface JobView extends JobFacts {
   readonly replaced: ReadonlyMap<number, Pod>;
 }
 
+const ownName = 'kubernetes.io/job-controller';
+
+export const isManagedHere = (job: Job): boolean => (job.spec?.managedBy ?? ownName) === ownName;
 export const isIndexed = (job: Job): boolean => job.spec?.completionMode === 'Indexed';
 export const isSuspended = (job: Job): boolean => job.spec?.suspend === true;
 /** With podReplacementPolicy Failed, a terminating pod is replaced only after it has failed. */
