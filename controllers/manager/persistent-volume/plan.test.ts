@@ -239,3 +239,15 @@ void t.test('planVolume derives a volume’s phase from its claim and its reclai
   t.equal(freed?.spec?.claimRef, undefined);
   t.end();
 });
+
+void t.test('planClaim sets the current attributes class only while it binds, and clears it for a lost claim', (t) => {
+  const gold = volume('v', { claimRef: ref('u1'), volumeAttributesClassName: 'gold' });
+  const status = { phase: 'Bound', currentVolumeAttributesClassName: 'silver' };
+  const modified = claim({ annotations: bound, volumeName: 'v', status });
+  const classOf = (one: PersistentVolumeClaim, volumes: PersistentVolume[]) =>
+    planClaim(one, view(volumes)).claim?.status?.currentVolumeAttributesClassName;
+  t.equal(classOf(claim({ volumeName: 'v' }), [gold]), 'gold');
+  t.equal(classOf(modified, [gold]), 'silver');
+  t.equal(classOf(modified, []), undefined);
+  t.end();
+});

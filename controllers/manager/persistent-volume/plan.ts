@@ -43,10 +43,16 @@ export interface StorageView {
 const warning = (reason: string, message: string): VolumeEvent => ({ type: 'Warning', reason, message });
 const normal = (reason: string, message: string): VolumeEvent => ({ type: 'Normal', reason, message });
 
-/** Returns the claim with the phase Pending or Lost, and without capacity and access modes in its status. */
+/** Returns the claim with the phase Pending or Lost, and without a volume's properties in its status. */
 const inPhase = (claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): PersistentVolumeClaim => ({
   ...claim,
-  status: { ...claim.status, phase, accessModes: undefined, capacity: undefined },
+  status: {
+    ...claim.status,
+    phase,
+    accessModes: undefined,
+    capacity: undefined,
+    currentVolumeAttributesClassName: undefined,
+  },
 });
 /** Returns the volume with this phase and message. A volume that already has the phase is returned unchanged. */
 const volumeInPhase = (volume: PersistentVolume, phase: PersistentVolumePhase, message?: string): PersistentVolume =>
@@ -96,7 +102,9 @@ function bind(volume: PersistentVolume, claim: PersistentVolumeClaim): Binding {
         accessModes,
         // after binding, only a resize changes the capacity
         capacity: claim.status?.phase === 'Bound' ? (claim.status.capacity ?? capacity) : capacity,
-        ...(volumeAttributesClassName && { currentVolumeAttributesClassName: volumeAttributesClassName }),
+        // after binding, only the CSI resizer changes the attributes class
+        ...(claim.status?.phase !== 'Bound' &&
+          volumeAttributesClassName && { currentVolumeAttributesClassName: volumeAttributesClassName }),
       },
     },
   };
