@@ -24,6 +24,7 @@ void t.test('staleFromMs: a DisruptionTarget condition becomes stale after two m
 
 void t.test('a stale DisruptionTarget condition is set to False if the pod was never deleted', async (t) => {
   const { create, list } = await startCluster(t, { controllers: ['disruption-controller'], leaderElect: false });
-  create(pods, podOf('EvictionByEvictionAPI'));
+  create(pods, podOf('EvictionByEvictionAPI', { metadata: { generation: 1 } }));
   await eventually('the condition is reset', () => list<Pod>(pods)[0]?.status?.conditions?.[0]?.status === 'False');
+  t.equal(list<Pod>(pods)[0]?.status?.conditions?.[0]?.observedGeneration, 1);
 });

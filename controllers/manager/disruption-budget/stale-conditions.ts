@@ -34,7 +34,8 @@ export function staleConditionController(context: ControllerContext): Controller
       const waitMs = (staleFromMs(pod, correct) ?? 0) - nowMs;
       if (waitMs > 0) return { requeueAfterMs: waitMs };
       const others = (pod.status?.conditions ?? []).filter((condition) => condition.type !== type);
-      const conditions = [...others, { type, status: 'False', lastTransitionTime: rfc3339(nowMs) }];
+      const observedGeneration = pod.metadata?.generation;
+      const conditions = [...others, { type, status: 'False', lastTransitionTime: rfc3339(nowMs), observedGeneration }];
       await client.resource(pods).updateStatus({ ...pod, status: { ...pod.status, conditions } });
       return undefined;
     },
