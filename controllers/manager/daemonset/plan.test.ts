@@ -136,3 +136,11 @@ void t.test('a failed pod is deleted from a node that is no longer selected', as
   const spec = { template: { spec: { containers: [], nodeSelector: { disk: 'ssd' } } } };
   t.equal(planDaemons(view('af', three, spec)).delete.length, 1);
 });
+
+void t.test('planDaemons replaces a finished, deleted pod that a finalizer keeps', (t) => {
+  const metadata = { name: 'p', deletionTimestamp: '2026-01-01T00:00:00Z' };
+  const kept: Pod = { metadata, spec: { nodeName: 'n', containers: [] }, status: { phase: 'Succeeded' } };
+  const plan = planDaemons({ set: {}, pods: [kept], nodes: [{ metadata: { name: 'n' } }], hash: 'h', nowMs: 0 });
+  t.strictSame(plan, { create: ['n'], delete: [] });
+  t.end();
+});

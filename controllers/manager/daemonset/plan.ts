@@ -41,7 +41,9 @@ const createdAt = (pod: Pod): string => `${pod.metadata?.creationTimestamp ?? ''
 
 function podsByNode({ set, pods, nodes, hash }: DaemonView): Place[] {
   const suits = suitability(set);
-  const oldestFirst = [...pods].sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
+  // A finalizer may keep a finished, deleted pod for a long time, so its replacement does not wait for it.
+  const present = pods.filter((pod) => !(isPodFinished(pod) && pod.metadata?.deletionTimestamp));
+  const oldestFirst = present.sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
   const byNode = grouped(oldestFirst, nodeOf);
   return nodes.map((node) => {
     const name = node.metadata?.name ?? '';
@@ -101,7 +103,7 @@ export function planDaemons(view: DaemonView): DaemonPlan {
 /** Returns the node's pods that must be deleted regardless of the update strategy. */
 function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
   const live = [...old, ...current];
-  const finished = pods.filter((pod) => isPodFinished(pod) && !pod.metadata?.deletionTimestamp);
+  const finished = pods.filter(isPodFinished);
   if (!mayStay) return [...live, ...finished];
   const isUp = isUpIn(view);
   const allButBest = (several: readonly Pod[]): Pod[] => {
