@@ -154,7 +154,7 @@ void t.test('an update of an invalid list is refused, unless it only reorders a 
   }
 });
 
-void t.test('a valid update passes oneOf and not if it keeps the field that they test', (t) => {
+void t.test('the keywords `oneOf` and `not` accept a valid update that leaves their field unchanged', (t) => {
   const modeIs = (mode: string): SchemaProps => ({ properties: { mode: { enum: [mode] } } });
   const update = (more: SchemaProps): string[] => {
     const spec = object({ mode: { type: 'string' }, size: { type: 'integer' } }, more);

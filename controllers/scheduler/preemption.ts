@@ -7,8 +7,8 @@ import type { Nomination } from './nominations.ts';
 import { PodFilter, looksAtPods } from './pod-filter.ts';
 import { defaultPreemption } from './profile.ts';
 import type { PreemptionBounds } from './profile.ts';
-import { budgetViolations, byImportance, protectedFirst, startedSeconds, victimsAmong } from './victims.ts';
-import type { Victim } from './victims.ts';
+import { budgetViolations, byImportance, protectedFirst, startedSeconds, victimsAmong } from './victim-order.ts';
+import type { Victim } from './victim-order.ts';
 
 /** The node for the preemptor, and the pods to evict, most important first. */
 export interface Preemption {

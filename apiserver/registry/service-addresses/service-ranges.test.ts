@@ -18,7 +18,7 @@ void t.test('ServiceRanges accepts one range, or one for each IP family', (t) =>
   t.end();
 });
 
-void t.test('ServiceRange never allocates the first or the broadcast address', (t) => {
+void t.test('a Service range excludes its network address and, for IPv4, its broadcast address', (t) => {
   const ranges = new ServiceRanges('10.96.0.0/24,fd00::/120');
   const inside = ['10.96.0.1', '10.96.0.254', 'fd00::1', 'fd00::ff', 'FD00:0::5'];
   for (const ip of inside) t.ok(ranges.contains(ip), ip);

@@ -34,7 +34,7 @@ void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one
   t.end();
 });
 
-void t.test('a running component keeps its layout while cluster.json is cut anywhere', async (t) => {
+void t.test('a running component keeps its layout if cluster.json is truncated, at any length', async (t) => {
   const config = { ...parseClusterConfig('', 'c'), dataDir: t.testdir() };
   const { stateFile } = saveState(config);
   const whole = readFileSync(stateFile, 'utf8');

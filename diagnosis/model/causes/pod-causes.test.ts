@@ -116,7 +116,7 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.env.1',
   },
   {
-    name: 'a large request behind a small one',
+    name: 'a pod whose second container requests too much',
     pod: {
       ...pending('0/2 nodes are available: 2 Insufficient cpu.'),
       spec: { containers: ['100m', '64'].map((cpu) => ({ name: cpu, resources: { requests: { cpu } } })) },
@@ -477,7 +477,7 @@ void t.test('fieldInTemplate skips the volumes that a StatefulSet adds for its c
   t.equal(fieldInTemplate({ spec: { template: {} } }, 'spec.volumes.1'), 'spec.template.spec.volumes.1');
 });
 
-void t.test('a deleted claim names its user, whichever pod of a workload that is', async (t) => {
+void t.test('a terminating claim names the workload that mounts it, even if its first pod does not', async (t) => {
   const pods = [0, 1].map((i) =>
     objectOf('v1/Pod', `db-${i}`, {
       ...healthy(),
