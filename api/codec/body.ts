@@ -10,7 +10,7 @@ import { QuantityError } from '../meta/quantity.ts';
 import { newBadRequest, newInvalid, newUnsupportedMediaType } from '../meta/status.ts';
 import type { StatusError } from '../meta/status.ts';
 import { TimeError } from '../meta/time.ts';
-import { apiVersionOf, parseGroupVersion, schemaOf } from '../schema/schema.ts';
+import { apiVersionOf, gvkOfObject, parseGroupVersion, schemaOf } from '../schema/schema.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
 import { JsonSyntaxError, scanJson } from './json-scanner.ts';
 import { decodeEnvelope, decodeRaw, ProtobufError } from './protobuf.ts';
@@ -277,6 +277,6 @@ export function parseObject(json: string): JsonObject {
   const marked = withMarkedIntegers(json);
   const object = JSON.parse(marked) as JsonObject & { apiVersion?: string; kind?: string };
   if (marked === json) return object;
-  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
+  const gvk = gvkOfObject(object);
   return schemaOf(gvk) === undefined ? object : normalizeObject(object, gvk);
 }

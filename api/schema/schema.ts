@@ -241,3 +241,14 @@ export function parseGroupVersion(apiVersion: string): { group: string; version:
 
 export const apiVersionOf = (gvk: { group: string; version: string }): string =>
   gvk.group === '' ? gvk.version : `${gvk.group}/${gvk.version}`;
+
+export const gvkOfObject = ({
+  apiVersion = '',
+  kind = '',
+}: {
+  apiVersion?: string;
+  kind?: string;
+}): GroupVersionKind => ({
+  ...parseGroupVersion(apiVersion),
+  kind,
+});

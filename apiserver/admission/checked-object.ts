@@ -1,13 +1,7 @@
 import { decodePatched, type FieldValidation } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { StatusError } from '../../api/meta/status.ts';
-import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../api/schema/schema.ts';
-
-/** Returns the object's own kind. For subresources such as `scale`, it differs from the resource's kind. */
-export const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
-  ...parseGroupVersion(apiVersion),
-  kind,
-});
+import { gvkOfObject, typeOf } from '../../api/schema/schema.ts';
 
 /** Checks that a patched object still matches the type of `before`, the object before the patch. */
 export function checkedObject(
@@ -16,7 +10,7 @@ export function checkedObject(
   validation: FieldValidation,
   refuse: (why: string) => StatusError,
 ): KubeObject {
-  const gvk = kindOf(before);
+  const gvk = gvkOfObject(before);
   if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return object;
   return decodePatched(object, gvk, validation, refuse).object;
 }

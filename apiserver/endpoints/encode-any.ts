@@ -1,7 +1,7 @@
 import { writeYaml } from '../../api/codec/yaml.ts';
 import { goJson } from '../../api/meta/go-text.ts';
 import { encodeObject } from '../../api/codec/protobuf.ts';
-import { parseGroupVersion } from '../../api/schema/schema.ts';
+import { gvkOfObject } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Form } from './negotiation.ts';
 
@@ -23,7 +23,7 @@ function yamlOf(object: KubeObject): string {
 /** Encodes an object of any kind as `form.mediaType`, without converting it to another version or a table. */
 export function encodeAny(object: KubeObject, form: Form): string | Uint8Array {
   if (form.mediaType === 'application/vnd.kubernetes.protobuf') {
-    const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
+    const gvk = gvkOfObject(object);
     return encodeObject(object, gvk);
   }
   if (form.mediaType === 'application/yaml') return yamlOf(object);

@@ -2,6 +2,9 @@ import { messageOf } from '../../base/message-of.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
+import { definitionFromV1beta1 } from '../../api/crd/from-v1beta1.ts';
+import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
+import { gvkOfObject } from '../../api/schema/schema.ts';
 import { UnreadableError, type KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import { bareJsonOf, readStored, withoutManagedFields, withRevision, type StoredJson } from './stored-json.ts';
@@ -9,6 +12,16 @@ import { bareJsonOf, readStored, withoutManagedFields, withRevision, type Stored
 const decoder = new TextDecoder();
 
 export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
+
+/** Decodes a value as kube-apiserver does. It stores some fields without their defaults, and sets them on each read. */
+function decodeOtherFormat(kv: KeyValue): KubeObject {
+  if (hasProtobufPrefix(kv.value)) {
+    const object: KubeObject = decodeObject(kv.value);
+    return applyDefaults(object, gvkOfObject(object));
+  }
+  const object: KubeObject = parseObject(textOf(kv));
+  return object.apiVersion === 'apiextensions.k8s.io/v1beta1' ? definitionFromV1beta1(object) : object;
+}
 
 function outlineOf({ metadata, type }: KubeObject): KubeObject {
   const { name, namespace, labels } = metadata ?? {};
@@ -65,8 +78,7 @@ export class CachedObject {
     const stored = readStored(value, kv.modRevision);
     if (stored !== undefined) return CachedObject.#ofJson(kv, stored, value.length, kv.form);
     try {
-      const object = (hasProtobufPrefix(value) ? decodeObject(value) : parseObject(textOf(kv))) as KubeObject;
-      return CachedObject.of(kv, object);
+      return CachedObject.of(kv, decodeOtherFormat(kv));
     } catch (error) {
       throw new UnreadableError([{ key, why: `unable to decode key "${key}": ${messageOf(error)}` }]);
     }

@@ -1,7 +1,7 @@
 import { encodeObject } from '../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { withoutManagedFields } from '../../api/meta/kube-object.ts';
-import { parseGroupVersion, typeOf } from '../../api/schema/schema.ts';
+import { gvkOfObject, typeOf } from '../../api/schema/schema.ts';
 import { encodeForStore } from './stored-json.ts';
 import { withProtobufMark } from './write-mark.ts';
 
@@ -22,7 +22,7 @@ function* encodings(object: KubeObject): Generator<Uint8Array> {
   const json = encodeForStore(object);
   const mayFit = json.length <= requestBytesMax;
   if (mayFit) yield json;
-  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
+  const gvk = gvkOfObject(object);
   if (typeOf(gvk.group, gvk.version, gvk.kind) !== undefined) {
     const metadata = { ...object.metadata, resourceVersion: undefined };
     yield withProtobufMark(encodeObject({ ...object, metadata }, gvk));

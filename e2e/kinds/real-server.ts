@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
+import type { ApiServerOptions } from '../../apiserver/server-options.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pause } from '../../testing/local-cluster.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
@@ -17,9 +18,11 @@ import type { Send } from './play.ts';
 const forAdmission = /\/(limitranges|resourcequotas|\w+classes)\b|\/namespaces\/[^/]+$/;
 const admissionLagMs = 400;
 
+type StoreAccess = Pick<ApiServerOptions, 'etcdServers' | 'etcdTls'>;
+
 /** Runs the real kube-apiserver with a real etcd. No controllers run, because they would change the objects. */
 export async function withRealServer<T>(
-  use: (send: Send) => Promise<T>,
+  use: (send: Send, store: StoreAccess) => Promise<T>,
   { served, features = [], minor = newestMinor }: Omit<ServerSettings, 'minor'> & { readonly minor?: number } = {},
 ): Promise<T> {
   const program = findPeer('kube-apiserver');
@@ -30,7 +33,7 @@ export async function withRealServer<T>(
   const certificates = await CertificateFolder.create(join(folder, 'store'), 'store-ca');
   const usages = ['client', 'server'] as const;
   await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: [...usages] });
-  await certificates.issue('client', { commonName: 'client', usages: ['client'] });
+  const pair = await certificates.issue('client', { commonName: 'client', usages: ['client'] });
   const store = await startEtcd({ program: etcd, count: 1, tls: certificates.memberFlags('member') });
   try {
     const server = await startKubeApiserver({
@@ -49,7 +52,7 @@ export async function withRealServer<T>(
     const { servers, ca, cert, key } = loadKubeconfig(server.kubeconfig);
     const agent = new Agent({ connect: { ca, cert, key } });
     try {
-      return await use(async (method, path, { body, contentType = 'application/json', headers } = {}) => {
+      const send: Send = async (method, path, { body, contentType = 'application/json', headers } = {}) => {
         const answer = await fetch((servers[0] ?? '') + path, {
           method,
           dispatcher: agent,
@@ -60,7 +63,8 @@ export async function withRealServer<T>(
         const warnings = warningsOf(answer.headers.get('warning'));
         if (method !== 'GET' && forAdmission.test(path)) await pause(admissionLagMs);
         return { status: answer.status, text, json: objectOf(text), warnings };
-      });
+      };
+      return await use(send, { etcdServers: store.urls, etcdTls: { ca: certificates.ca, ...pair } });
     } finally {
       await agent.destroy();
       await server.stop();

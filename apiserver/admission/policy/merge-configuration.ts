@@ -8,7 +8,7 @@ import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { newBadRequest } from '../../../api/meta/status.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
-import { kindOf } from '../checked-object.ts';
+import { gvkOfObject } from '../../../api/schema/schema.ts';
 
 /** Returns the paths of values that a merge would replace as a whole. */
 function atomicPaths(value: unknown, schema: TypedSchema | undefined, path: string): string[] {
@@ -24,7 +24,7 @@ function atomicPaths(value: unknown, schema: TypedSchema | undefined, path: stri
 
 /** Merges the configuration into the object as server-side apply does. Throws a StatusError. */
 export function mergeConfiguration(object: KubeObject, configuration: KubeObject, entry: ResourceEntry): KubeObject {
-  const schema = tableSchemaOf(kindOf(object)) ?? entry.typed ?? deducedSchema;
+  const schema = tableSchemaOf(gvkOfObject(object)) ?? entry.typed ?? deducedSchema;
   const refuse = (why: string): Error => newBadRequest(`error applying patch: ${why}`);
   try {
     checkObject(configuration, schema);

@@ -3,7 +3,7 @@
  */
 import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { goJson } from '../../../api/meta/go-text.ts';
-import { apiVersionOf, parseGroupVersion } from '../../../api/schema/schema.ts';
+import { apiVersionOf, gvkOfObject } from '../../../api/schema/schema.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { Printer } from '../../printers/printer.ts';
 import type { RequestContext } from '../../request/request-context.ts';
@@ -100,7 +100,7 @@ async function sendProtobuf(
   shownOf: (item: CachedObject) => KubeObject,
   form: Form,
 ): Promise<void> {
-  const gvk = { ...parseGroupVersion(list.apiVersion ?? ''), kind: list.kind ?? '' };
+  const gvk = gvkOfObject(list);
   const slices = new Slices();
   const parts = [encodeMessage(list, gvk)];
   for (const item of items) {
