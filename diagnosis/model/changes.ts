@@ -42,9 +42,9 @@ const ownPrograms = /^(kube-(controller-manager|scheduler)|kubelet|cloud-control
 
 /**
  * True if a user or an external program made the change. Removed fields, a pod's node and the time of a deletion have
- * no field manager. They count as the cluster's own work if the object has an owner.
+ * no field manager. They count as the cluster's own work in a pod that has an owner.
  */
-export const isIntended = (differences: readonly Difference[], hasOwner: boolean): boolean =>
+export const isIntended = (differences: readonly Difference[], isOwnedPod: boolean): boolean =>
   differences.some(
-    ({ path, by }) => !path.startsWith('status') && (by === undefined ? !hasOwner : !ownPrograms.test(by)),
+    ({ path, by }) => !path.startsWith('status') && (by === undefined ? !isOwnedPod : !ownPrograms.test(by)),
   );

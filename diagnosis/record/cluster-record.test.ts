@@ -166,17 +166,18 @@ void t.test('an object keeps its newest events, in whatever order they arrive', 
   );
 });
 
-void t.test('a change without a field manager is not intended if the object has an owner', async (t) => {
-  const isIntended = (owner: object, change: object = {}): boolean | undefined => {
+void t.test('a change without a field manager is not intended in a pod that has an owner', async (t) => {
+  const isIntended = (owner: object, change: object = {}, kind = 'pods'): boolean | undefined => {
     const { record } = recordAt();
-    record.putListed('deployments.apps', [deployment('web', 1, owner)]);
-    record.put('deployments.apps', deployment('web', 2, { ...owner, ...change }));
+    record.putListed(kind, [deployment('web', 1, owner)]);
+    record.put(kind, deployment('web', 2, { ...owner, ...change }));
     return [...record.changes()][0]?.isIntended;
   };
   const owned = { ownerReferences: [{ uid: 'owner' }] };
   t.equal(isIntended(owned), false);
   t.equal(isIntended(owned, { managedFields: [{ manager: 'kubectl-edit', fieldsV1: { 'f:spec': {} } }] }), true);
   t.equal(isIntended({}), true);
+  t.equal(isIntended(owned, {}, 'deployments.apps'), true);
 });
 
 void t.test('a node has the events of its kubelet, which lack the uid of the node', async (t) => {

@@ -11,6 +11,7 @@ import type { AnyObject, ObjectLink } from '../model/object.ts';
 import type { Version } from '../model/rollout.ts';
 import { EventNotes } from './event-notes.ts';
 import { hideSecrets } from './hide-secrets.ts';
+import { NameIndex } from './name-index.ts';
 import { pack, packWithDictionary, packTogether, unpack, unpackWithDictionary } from './packed.ts';
 import type { Packed, PackedTogether } from './packed.ts';
 
@@ -92,9 +93,9 @@ function joinPast(object: Recorded, past: Recorded): void {
  */
 export class ClusterRecord {
   readonly events: EventNotes = new EventNotes((uid) => this.#objects.get(uid)?.link);
+  readonly names = new NameIndex<Recorded>();
   readonly #clock: Clock;
   readonly #objects = new Map<string, Recorded>();
-  readonly #byKind = new Map<string, Map<string, Recorded>>();
   readonly #owned = new Map<string, Set<Recorded>>();
   readonly #versions = new Map<string, number>();
   #lastLabels: Labels | undefined;
@@ -133,12 +134,13 @@ export class ClusterRecord {
     return () => this.#listeners.delete(listener);
   }
 
-  named({ kind, namespace, name }: Omit<ObjectLink, 'uid'>): Recorded | undefined {
-    return this.#byKind.get(kind)?.get(`${namespace}/${name}`);
+  named(link: Omit<ObjectLink, 'uid'>): Recorded | undefined {
+    return this.names.named(link)[0];
   }
 
-  ofKind(kind: string): Iterable<Recorded> {
-    return this.#byKind.get(kind)?.values() ?? [];
+  /** Yields the newest object of each name. */
+  *ofKind(kind: string): Iterable<Recorded> {
+    for (const [newest] of this.names.ofKind(kind)) if (newest) yield newest;
   }
 
   ownedBy(uid: string): Recorded[] {
@@ -284,10 +286,7 @@ export class ClusterRecord {
   #register(recorded: Recorded): void {
     const { link, owners } = recorded;
     this.#objects.set(link.uid, recorded);
-    const ofKind = this.#byKind.get(link.kind) ?? new Map<string, Recorded>();
-    const name = `${link.namespace}/${link.name}`;
-    // a deleted object must not hide another one with the same name
-    if (!recorded.isDeleted || !ofKind.has(name)) this.#byKind.set(link.kind, ofKind.set(name, recorded));
+    this.names.add(recorded);
     this.#setOwners(recorded, owners);
   }
 
@@ -331,13 +330,8 @@ export class ClusterRecord {
     // do not format the values, because only the paths matter here
     const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
     if (differences.length > 0) {
-      this.#note(
-        known,
-        'changed',
-        packWithDictionary(old, text),
-        isIntended(differences, known.owners.length > 0),
-        atMs,
-      );
+      const isOwnedPod = known.link.kind === 'pods' && known.owners.length > 0;
+      this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences, isOwnedPod), atMs);
       return;
     }
     // A heartbeat-only update is not recorded as a change, but it replaces the newest version. That version is the
@@ -389,11 +383,8 @@ export class ClusterRecord {
   }
 
   #forget(recorded: Recorded): void {
-    const { link } = recorded;
-    this.#objects.delete(link.uid);
-    const ofKind = this.#byKind.get(link.kind);
-    const key = `${link.namespace}/${link.name}`;
-    if (ofKind?.get(key)?.link.uid === link.uid) ofKind.delete(key);
+    this.#objects.delete(recorded.link.uid);
+    this.names.delete(recorded);
     this.#setOwners(recorded, []);
   }
 }

@@ -11,11 +11,9 @@ function existsAt({ createdMs, isDeleted, lastChange }: Recorded, atMs: number):
 
 /** Returns the objects of a kind at `atMs`, which is Infinity for the present. `namespace` is '' for all. */
 export function objectsAt(record: ClusterRecord, kind: string, namespace: string, atMs: number): Recorded[] {
-  // `ofKind` has only the newest object of each name
-  return [...(atMs === Infinity ? record.ofKind(kind) : record.objects.values())].filter(
-    (each) =>
-      each.link.kind === kind && (namespace === '' || each.link.namespace === namespace) && existsAt(each, atMs),
-  );
+  return [...record.names.ofKind(kind)]
+    .flat()
+    .filter((each) => (namespace === '' || each.link.namespace === namespace) && existsAt(each, atMs));
 }
 
 /** Returns the object that had this name at `atMs`. */
@@ -24,9 +22,7 @@ export function namedAt(
   link: Omit<Recorded['link'], 'uid'>,
   atMs: number,
 ): Recorded | undefined {
-  const newest = record.named(link);
-  if (newest === undefined || existsAt(newest, atMs)) return newest;
-  return objectsAt(record, link.kind, link.namespace, atMs).find((each) => each.link.name === link.name);
+  return record.names.named(link).find((each) => existsAt(each, atMs));
 }
 
 /** Returns the state of an object at `atMs`; undefined if it did not exist. */
