@@ -153,6 +153,7 @@ class GarbageCollector {
       if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
       return;
     }
+    if (live.deletionTimestamp) return; // a user has deleted it meanwhile, perhaps with another policy
     const owners = await Promise.all(
       (live.ownerReferences ?? []).map((reference) => this.#classify(reference, live.namespace)),
     );
