@@ -1,6 +1,6 @@
 /**
- * Returns the index of the first item for which `isBefore` is false, or `end` if there is none. This is a binary search,
- * so all items for which it is true must come first.
+ * Returns the index of the first item for which `isBefore` is false, or `end` if there is none. This is a binary
+ * search, so all items for which it is true must come first.
  *
  *     partitionPoint([2, 4, 4, 7], (n) => n <= 4)     3
  */

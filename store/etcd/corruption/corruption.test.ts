@@ -104,7 +104,7 @@ void t.test('members detect a damaged peer, raise an alarm, and refuse writes un
   t.pass('writes are accepted again once the damaged member is removed and the alarm is disarmed');
 });
 
-/** Rolls m0 and m1 back while m2 is stopped, and writes to them. Their history is then shorter than m2's, and differs. */
+/** Rolls m0 and m1 back while m2 is stopped, and writes to them. They get a different, shorter history than m2. */
 async function rollBackMajority(t: Teardown, corruptionCheck: EtcdMemberOptions['corruptionCheck']) {
   const { cluster, put } = await startCluster(t, corruptionCheck);
   const { id } = cluster.members[2]!;
