@@ -39,10 +39,10 @@ const newRestoreConflict = (): StatusError =>
   new StatusError(409, 'Conflict', 'a snapshot is being restored; read the object again and retry');
 
 /**
- * Refuses writes from clients that have not yet seen all of a restored snapshot.
+ * Refuses writes while a snapshot is restored. Kuorum's own clients stay refused until they have seen all of it.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
- *     close            new writes get 409; writes in flight may finish, but a series of writes ends
+ *     close            new writes get 409; single writes in flight may finish, but a deletecollection is aborted
  *     (the store is written)
  *     open(42)         all watches get their events and a bookmark with at least version 42; then writes pass again,
  *                      except from clients whose informers have not seen version 42 yet

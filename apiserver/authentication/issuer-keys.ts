@@ -18,12 +18,12 @@ const requestTimeoutMs = 10_000;
 const discoveryPauseMs = 10_000;
 /** the minimum interval between key reloads that are caused by tokens with an unknown key */
 const keysPauseMs = 30_000;
-/** the interval of background refreshes, because the issuer may withdraw keys */
+/** after this time, the next token starts a refresh in the background, because the issuer may withdraw keys */
 const refreshMs = 600_000;
 const answerBytesMax = 1024 * 1024;
 
 const discoveryShape = { issuer: 'string', jwks_uri: 'string' } as const;
-/** jose ignores a restriction of the wrong type, such as `"use": ["enc"]`, and would verify tokens with that key. */
+/** We check the JSON types, because jose ignores a malformed restriction, such as an array in `use`. */
 const keyShape = {
   ...Object.fromEntries(
     ['kty', 'kid', 'alg', 'use', 'crv', 'n', 'e', 'x', 'y', 'd'].map((name) => [name, 'string'] as const),

@@ -13,7 +13,7 @@ import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { valueAt } from '../state/config/config-keys.ts';
+import { valueAt } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { linkFileOf, linkName, saveTable } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';

@@ -1,7 +1,7 @@
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
-import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
+import { changedKeys, valuesOf } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';

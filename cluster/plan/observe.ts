@@ -1,7 +1,7 @@
 import { hasContent } from '../../base/files/data-folder.ts';
 import { unfinishedWork } from '../members/changes/unfinished-work.ts';
 import type { Work } from '../members/changes/unfinished-work.ts';
-import type { KeyValues } from '../state/config/config-keys.ts';
+import type { KeyValues } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';

@@ -3,7 +3,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { noteOldSettings, noteStart } from '../processes/processes.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
-import { valuesOf } from '../state/config/config-keys.ts';
+import { valuesOf } from '../state/config/config-values.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { observe } from './observe.ts';

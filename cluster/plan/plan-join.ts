@@ -4,7 +4,7 @@ import { IpBlock } from '../../base/net/ip-block.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
-import { valuesOf, withValues } from '../state/config/config-keys.ts';
+import { valuesOf, withValues } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { type MachineTable, ownMachine } from '../state/config/machine-table.ts';
 import { blocksOf } from '../state/config/network-ranges.ts';

@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { changedKeys, valuesOf } from '../state/config/config-keys.ts';
+import { changedKeys, valuesOf } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { routerName, componentsOf, fleetName, layoutOf, placesOf } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';

@@ -13,7 +13,7 @@ import { machineErrorText } from './lifecycle/machine-error.ts';
 import { componentPids } from './port-owner.ts';
 import { pausedText, plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
-import type { KeyValues } from '../state/config/config-keys.ts';
+import type { KeyValues } from '../state/config/config-values.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { childrenOf, hasProc, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';

@@ -23,7 +23,7 @@ const defaultScaleUp = (): HPAScalingRules => ({
   selectPolicy: 'Max',
   policies: [{ type: 'Pods', value: 4, periodSeconds: 15 }, { ...byPercent }],
 });
-/** The default scale-down rules. They have no stabilization window, because a controller flag sets its default. */
+/** The default scale-down rules. They leave the stabilization window unset: the controller takes it from a flag. */
 const defaultScaleDown = (): HPAScalingRules => ({ selectPolicy: 'Max', policies: [{ ...byPercent }] });
 
 function autoscalerDefaults(object: HorizontalPodAutoscaler): void {

@@ -79,7 +79,7 @@ const silences: readonly (readonly [what: string, slices: EndpointSlice[], kind:
   ['without pods', [], 'waiting'],
   ['a pod that is not ready', [slice('10.244.1.2', 'real', false)], 'waiting'],
   ['a pod of a simulated node', [slice('10.244.2.2', 'simulated')], 'simulated'],
-  ['a simulated pod on a node with real pods', [slice('10.244.1.200', 'real')], 'simulated'],
+  ['a pod on a real node whose address marks it as simulated', [slice('10.244.1.200', 'real')], 'simulated'],
   ['a simulated pod and a real one', [slice('10.244.1.200', 'real'), slice('10.244.1.2', 'real')], undefined],
 ];
 for (const [what, slices, kind] of silences) {

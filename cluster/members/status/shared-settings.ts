@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { yamlText } from '../../../base/text/yaml-text.ts';
 import { type FlagMap, namesPath } from '../../state/config/component-flags.ts';
-import { valuesOf } from '../../state/config/config-keys.ts';
+import { valuesOf } from '../../state/config/config-values.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { readLinkFile } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';

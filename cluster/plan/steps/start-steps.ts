@@ -2,7 +2,7 @@
 import { counted } from '../../../base/text/counted.ts';
 import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts';
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
-import { valuesOf } from '../../state/config/config-keys.ts';
+import { valuesOf } from '../../state/config/config-values.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { plainName } from '../../state/layout/component-names.ts';
 import { replicaNamed } from '../../state/layout/layout.ts';

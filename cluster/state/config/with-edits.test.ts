@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { loadDescription, parseClusterConfig } from './cluster-config.ts';
-import { changedKeys, valuesOf } from './config-keys.ts';
+import { changedKeys, valuesOf } from './config-values.ts';
 import { marksOf } from './node-groups.ts';
 import { withChoices } from './with-choices.ts';
 import { keptFromFlags, withEdits } from './with-edits.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import type { KeyValues } from '../config/config-keys.ts';
+import type { KeyValues } from '../config/config-values.ts';
 import { linkedFolders, resolveDataDir } from '../folders/linked-folder.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 

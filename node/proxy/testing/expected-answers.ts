@@ -1,6 +1,6 @@
 /**
  * The expected result of each check, usually the names of the pods that answer. Pods a, b and c are on the proxy's
- * node, pod r is on another node, and x is a client outside the cluster.
+ * node, and pod r is on another node. `client` is the calling pod's address, and `outside` that of an external client.
  */
 const answersOf = (client: string, outside: string): Readonly<Record<string, string | RegExp>> => ({
   'each endpoint answers': 'a,b',

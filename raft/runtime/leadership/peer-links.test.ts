@@ -24,7 +24,7 @@ void t.test('a leader knows how long a peer has been silent', (t) => {
   t.end();
 });
 
-void t.test('a peer that dialled in counts as connected, whatever peer lists follow', async (t) => {
+void t.test('a peer that dialled in stays connected, even if later lists of peers omit it', async (t) => {
   const group = await startGroup(t, 4);
   const [lagging, ...others] = [...group.live.values()].map(({ member }) => member);
   for (const member of [lagging!, ...others]) member.setPeers([]);

@@ -9,8 +9,8 @@ const entryAt = (batch: readonly BackendEntry[], wanted: Uint8Array): BackendEnt
   batch.find(({ key }) => key.length === wanted.length && Buffer.compare(key, wanted) === 0);
 
 /**
- * Yields an image, and throws at its end if it lacks the newest write in `backend`. That happens if other members
- * were started from older copies of their data. The failure protects the only copy of such writes.
+ * Yields the records of the leader's snapshot, and throws at their end if they lack this member's newest write. That
+ * happens if other members were started from older copies of their data. The error protects the write's only copy.
  */
 export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): Image {
   const ownMeta = await backend.get(metaKey);
@@ -31,7 +31,7 @@ export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): 
   if (ours === undefined || (isSame ?? isCompacted)) return;
   throw new DataInconsistencyError(
     `the leader's snapshot lacks this member's write at revision ${revision}, so their data differs. ` +
-      'Keep a copy of its data directory, remove this member, and add a new one in its place',
+      "Keep a copy of this member's data directory, remove the member, and add a new one in its place",
   );
 }
 
