@@ -11,11 +11,6 @@ interface Stage {
   readonly kv: Kv | undefined;
 }
 
-/** Counts the items for which `of(item) <= limit`. The items must be sorted by `of(item)`. */
-function countUpTo<T>(items: readonly T[], limit: number, of: (item: T) => number): number {
-  return partitionPoint(items, (item) => of(item) <= limit);
-}
-
 const noEvents: readonly Event[] = [];
 
 /**
@@ -67,7 +62,7 @@ export class Timeline {
   get(key: Key, revision: number): Kv | undefined {
     const stages = this.#stages.get(key);
     if (stages === undefined) return undefined;
-    return stages[countUpTo(stages, revision, (stage) => stage.revision) - 1]?.kv;
+    return stages[partitionPoint(stages, (stage) => stage.revision <= revision) - 1]?.kv;
   }
 
   list(key: Key, rangeEnd: Key | undefined, revision: number): readonly Kv[] {

@@ -5,7 +5,7 @@
  *     6b 38 73 00 | 0a … TypeMeta{v1, ConfigMap} | 12 … the ConfigMap | 1a 00 | 22 00
  */
 import protobuf from 'protobufjs/minimal.js';
-import { structOf, parseGroupVersion, schemaOf, typeOf, apiVersionOf } from '../schema/schema.ts';
+import { structOf, gvkOfObject, schemaOf, typeOf, apiVersionOf } from '../schema/schema.ts';
 import type { GroupVersionKind, StructSchema } from '../schema/schema.ts';
 import { decodeMessage, decodeRawJson, ProtobufError } from './protobuf-decode.ts';
 import { encodeElement, encodeStruct } from './protobuf-encode.ts';
@@ -106,7 +106,7 @@ export function decodeRaw(raw: Uint8Array, gvk: GroupVersionKind): Record<string
 /** Decodes bytes with the `k8s\0` prefix. Throws ProtobufError. */
 export function decodeObject(bytes: Uint8Array): Record<string, unknown> {
   const { apiVersion, kind, raw } = decodeEnvelope(bytes);
-  return decodeRaw(raw, { ...parseGroupVersion(apiVersion), kind });
+  return decodeRaw(raw, gvkOfObject({ apiVersion, kind }));
 }
 
 /** Decodes an embedded object. Its first bytes tell whether it is JSON or protobuf. */

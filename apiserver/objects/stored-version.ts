@@ -1,7 +1,7 @@
 /** Converts objects between the API version in the store and the API version of a request. */
 import { kindOf } from '../../api/kinds/lookup.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { parseGroupVersion } from '../../api/schema/schema.ts';
+import { gvkOfObject } from '../../api/schema/schema.ts';
 import { writtenVersionOf, type ResourceEntry } from '../registry/resource-entry.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 
@@ -30,7 +30,7 @@ export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): 
  */
 function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   const { kind = entry.info.kind, apiVersion = '' } = object;
-  const written = kindOf({ ...parseGroupVersion(apiVersion), kind });
+  const written = kindOf(gvkOfObject({ apiVersion, kind }));
   return { ...(written?.conversion?.toStored(object) ?? object), apiVersion: writtenVersionOf(entry) };
 }
 

@@ -7,6 +7,7 @@ import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
 import { notedDamageOf, stateOf, stopReasonOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../state/layout/state.ts';
 import { canHeal, damageToHeal, isRejoining } from './damage.ts';
+import { fenceReason } from './recovery-fence.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
 
@@ -87,7 +88,7 @@ export function damagesOf(layout: Layout): Record<string, string> {
   const lost = lostReplicas(layout, everStarted(layout)).map(({ name }) => name);
   const causeOf = (name: string): string | undefined => {
     if (lost.includes(name)) return 'its data was lost';
-    const isFenced = stopReasonOf(layout, name)?.includes('removed by `kuorum recover`');
+    const isFenced = stopReasonOf(layout, name)?.includes(fenceReason);
     return notedDamageOf(layout, name) ?? (isFenced ? removedByRecovery : undefined);
   };
   const causes = votersOf(layout).map((name) => [name, causeOf(name)] as const);

@@ -24,9 +24,12 @@ export function saveFence(layout: Layout, fence: Fence): void {
 /** Call this for a new cluster: it gets the same IDs as a deleted one with the same name and ports. */
 export const removeFence = (layout: Layout): void => rmSync(fileOf(layout), { force: true });
 
+/** Part of each refusal, so that other commands can recognize it in a stopped replica's last message. */
+export const fenceReason = 'removed by `kuorum recover`';
+
 /** Returns why this member must not start; undefined if it may. */
 export function fenceRefusal(layout: Layout, { clusterId, memberId }: Identity): string | undefined {
   const fence = readStateFile<Fence>(fileOf(layout));
   if (fence?.clusterId !== clusterId || !fence.removed.includes(memberId)) return undefined;
-  return `member ${memberId} has been permanently removed by \`kuorum recover\` (see docs/guides/recovery.md)`;
+  return `member ${memberId} has been permanently ${fenceReason} (see docs/guides/recovery.md)`;
 }

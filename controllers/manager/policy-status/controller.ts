@@ -1,5 +1,5 @@
 import type { SchemaNode } from '../../../api/cel/schema-shape.ts';
-import { parseGroupVersion } from '../../../api/schema/schema.ts';
+import { gvkOfObject } from '../../../api/schema/schema.ts';
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 import { decodeResourceList } from '../../../client/resource-list.ts';
 import { ifFound } from '../../../client/api-errors.ts';
@@ -61,7 +61,7 @@ export function policyStatusController(context: ControllerContext): Controller {
     async reconcile(policy) {
       const types = new ServedTypes(context.client);
       const { apiVersion = '', kind = '' } = policy.spec?.paramKind ?? {};
-      const params = kind === '' ? undefined : await types.schemaOf({ ...parseGroupVersion(apiVersion), kind });
+      const params = kind === '' ? undefined : await types.schemaOf(gvkOfObject({ apiVersion, kind }));
       const expressionWarnings = typeWarnings(policy, await matchedKinds(policy, types), params);
       const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings };
       const status = { ...policy.status, observedGeneration: policy.metadata?.generation, typeChecking };
