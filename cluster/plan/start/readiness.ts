@@ -53,7 +53,7 @@ async function refuseBlocked(client: KubeClient, node: string, waitedMs: () => n
  * Returns why the node is not ready, or undefined.
  * The Ready condition may be left over from an earlier kubelet process, so this also checks that the kubelet answers.
  */
-export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
+async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
     const { status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');

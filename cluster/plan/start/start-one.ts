@@ -6,7 +6,7 @@ import { checkMajorityLeft, lossText, lostReplicas } from '../../members/lost-re
 import { missingMajority } from '../../members/majority.ts';
 import { replicaRoles, votersOf } from '../../members/replica-roles.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
-import { nodeReadiness } from './readiness.ts';
+import { nodeCheck } from './readiness.ts';
 import { dueCertificates, ensurePki } from '../../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
@@ -128,7 +128,7 @@ export async function endStart(layout: Layout, start: Start): Promise<number> {
     'kuorum-start',
   );
   try {
-    return await untilReady(layout, start, () => nodeReadiness(client, start.component));
+    return await untilReady(layout, start, nodeCheck(layout, client, start.component));
   } finally {
     await client.close();
   }
