@@ -1,5 +1,5 @@
 /** The files in the folder of `--report`. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { History } from '../../check/history.ts';
 import { htmlReport } from './html-report.ts';
@@ -14,7 +14,27 @@ export function writeReport(dir: string, result: ChaosResult, history?: History)
   writeFileSync(join(dir, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
   if (hasFigures(result)) writeFileSync(join(dir, 'timeline.svg'), `${timelineSvg(result)}\n`);
   // save the history of client calls, so that a developer can run the consistency checks on it again
-  if (result.violations?.length) writeFileSync(join(dir, 'history.json'), JSON.stringify(history));
+  if (result.violations?.length && history) writeHistory(join(dir, 'history.json'), history);
+}
+
+/** Writes each item of a list on its own line, because the history of a long run does not fit in one string. */
+function writeHistory(path: string, history: History): void {
+  const file = openSync(path, 'w');
+  const write = (text: string): void => writeFileSync(file, text);
+  try {
+    write('{');
+    for (const [i, [name, value]] of Object.entries(history)
+      .filter(([, each]) => each !== undefined)
+      .entries()) {
+      write(`${i > 0 ? ',' : ''}\n"${name}":${Array.isArray(value) ? '[' : JSON.stringify(value)}`);
+      if (!Array.isArray(value)) continue;
+      for (const [k, item] of value.entries()) write(`${k > 0 ? ',' : ''}\n${JSON.stringify(item)}`);
+      write('\n]');
+    }
+    write('\n}\n');
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Removes the files that an earlier run wrote, going by its report.json. The folder may also hold the user's files. */
