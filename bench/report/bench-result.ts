@@ -36,6 +36,8 @@ export interface BenchResult {
   readonly warnings: readonly string[];
   /** the keys and objects that could not be removed from an external store or cluster */
   readonly leftovers: readonly string[];
+  /** the failure that ended the run early */
+  readonly error?: string;
 }
 
 export const thisHardware = (): string =>

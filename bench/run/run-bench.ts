@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
 import type { ClientConfig } from '../../client/types.ts';
 import { thisMachine } from '../report/bench-result.ts';
@@ -91,9 +92,12 @@ export async function runBench(options: BenchOptions): Promise<BenchResult> {
   const startedAt = rfc3339(systemClock.nowMs());
   notes.push(...notesOf(options));
   for (const warning of warningsOf(options)) run.warn(warning);
-  await measureAll(run, options).catch((error: unknown) => {
-    if (!signal.aborted) throw error;
-    run.warn('The run was interrupted, so the later measurements are missing.');
+  let error: string | undefined;
+  await measureAll(run, options).catch((thrown: unknown) => {
+    if (signal.aborted) return run.warn('The run was interrupted, so the later measurements are missing.');
+    if (measurements.length === 0) throw thrown;
+    error = messageOf(thrown);
+    run.warn(`The run failed, so the later measurements are missing: ${error}`);
   });
   return {
     command,
@@ -106,5 +110,6 @@ export async function runBench(options: BenchOptions): Promise<BenchResult> {
     notes,
     warnings,
     leftovers,
+    error,
   };
 }

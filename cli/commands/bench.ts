@@ -149,7 +149,7 @@ export async function bench(flags: BenchFlags): Promise<void> {
   signal.throwIfAborted();
   const hasFailed =
     result.leftovers.length > 0 ||
-    result.measurements.some(({ error }) => error !== undefined) ||
+    [result, ...result.measurements].some(({ error }) => error !== undefined) ||
     result.failovers.some(({ lost, outageMs }) => lost > 0 || outageMs === undefined);
   process.exitCode = hasFailed ? 1 : 0;
 }
