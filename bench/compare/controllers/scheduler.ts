@@ -21,6 +21,8 @@ const { values: flags } = scriptFlags(import.meta.url, {
     kinds: { type: 'string', default: 'plain,spread,anti' },
   },
 });
+const kinds = flags.kinds.split(',');
+if (!kinds.every((kind) => kind in podKinds)) throw new Error(`--kinds ${Object.keys(podKinds).join()}`);
 const real = findPeer('kube-scheduler');
 /** The schedulers' names, and their programs with flags. */
 const schedulers: Readonly<Record<string, readonly string[]>> = {
@@ -38,10 +40,10 @@ await ControlPlane.with('kuorum', 3, async ({ kubeconfig }) => {
   for (const [name, [program = '', ...args]] of Object.entries(schedulers)) {
     const scheduler = new LoggedProcess(program, [...args, `--kubeconfig=${kubeconfig}`, '--leader-elect=false']);
     try {
-      for (const kind of flags.kinds.split(',')) {
+      for (const kind of kinds) {
         const before = cpuSeconds(scheduler.pid);
         const namespace = `${kind}-${Object.keys(table).length}`;
-        const rate = await load.rateOf(namespace, Number(flags.pods), podKinds[kind] ?? {});
+        const rate = await load.rateOf(namespace, Number(flags.pods), podKinds[kind]!);
         const cpuMs = ((cpuSeconds(scheduler.pid) - before) * 1000) / Number(flags.pods);
         table[name] = {
           ...table[name],

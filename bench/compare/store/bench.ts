@@ -91,7 +91,7 @@ async function compareWorkloads(): Promise<Measurement[]> {
 
 async function compareBigStores(): Promise<void> {
   for (const peer of ['kuorum', 'etcd'] as const) {
-    const group = await StoreProcesses.start(peer, replicas, { etcd });
+    const group = await StoreProcesses.start(peer, replicas, { etcd, signal: abort.signal });
     try {
       results.add(bigName, peer, await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys));
     } finally {
