@@ -26,7 +26,7 @@ import { askLink } from '../link/ask-link.ts';
 
 export interface Archive {
   readonly id: string;
-  /** the names of the images in the archive; an image without a name is listed by its id */
+  /** the image names that were not replaced or removed since; an image without a name is listed by its id */
   readonly names: readonly string[];
   /** the image name that the user gave, if it differs from the name in the archive; otherwise '' */
   readonly alias: string;
@@ -59,10 +59,14 @@ export const archivesOf = (layout: Layout): Archive[] =>
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
 
-/** Deletes each archive whose image names are all in `names`. */
-export function forgetArchives(layout: Layout, names: readonly string[]): void {
-  for (const { id } of archivesOf(layout).filter((archive) => archive.names.every((name) => names.includes(name)))) {
-    for (const ending of ['json', 'tar'] as const) rmSync(fileOf(layout, id, ending), { force: true });
+/** Stops offering these image names, and deletes each archive that has no other name left. */
+export function forgetArchives(layout: Layout, forgotten: readonly string[]): void {
+  for (const archive of archivesOf(layout)) {
+    const names = archive.names.filter((name) => !forgotten.includes(name));
+    const record = fileOf(layout, archive.id, 'json');
+    if (names.length === 0)
+      for (const file of [record, fileOf(layout, archive.id, 'tar')]) rmSync(file, { force: true });
+    else if (names.length < archive.names.length) writeWholeSync(record, JSON.stringify({ ...archive, names }));
   }
 }
 
