@@ -22,7 +22,7 @@ export class CertificateRenewal {
     this.#authorities = authorities;
     this.#log = log;
     setTrustingContext(server, secureContext(tls, tls, authorities));
-    this.#addSniContexts(tls.sni ?? []);
+    this.#setSniContexts(tls.sni ?? []);
     this.#cancel = tls.renewed === undefined ? () => {} : systemClock.every(reloadPeriodMs, () => this.#reload());
   }
 
@@ -40,7 +40,7 @@ export class CertificateRenewal {
         this.#authorities = [clientCa, requestHeaderCa].filter((pem) => pem !== undefined);
       }
       setTrustingContext(this.#server, secureContext(renewed, this.#tls, this.#authorities));
-      this.#addSniContexts(sni);
+      this.#setSniContexts(sni);
       this.#log.info({}, 'loaded renewed certificates');
     } catch (error) {
       this.#log.error({ err: error }, 'the new certificates are invalid; keeping the previous ones');
@@ -48,7 +48,7 @@ export class CertificateRenewal {
   }
 
   /** As in kube-apiserver, exact names win over wildcards, then configured names win, then earlier certificates. */
-  #addSniContexts(certificates: readonly NamedCertificate[]): void {
+  #setSniContexts(certificates: readonly NamedCertificate[]): void {
     const choices = certificates.flatMap((certificate) => {
       const context = trustingContext(secureContext(certificate, this.#tls, this.#authorities));
       const { cert, names } = certificate;
@@ -59,6 +59,8 @@ export class CertificateRenewal {
       }));
     });
     choices.sort((a, b) => a.rank - b.rank);
+    // Node.js has no method that removes a name, so empty its private list
+    Object.assign(this.#server, { _contexts: [] });
     // Node.js serves the matching context that was added last
     for (const { name, context } of choices.toReversed()) this.#server.addContext(name, context);
   }
