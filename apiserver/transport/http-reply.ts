@@ -95,7 +95,7 @@ export class HttpReply implements Reply, OpenAnswer {
   }
 
   #writeHead(code: number, contentType: string): boolean {
-    if (this.#outlet.isClosed) return false;
+    if (!this.#outlet.canWriteHead) return false;
     if (this.#warnings !== undefined) this.#headers['warning'] = warningHeaders(this.#warnings);
     this.#options.slowReaders.add(this);
     // an empty list sends no header

@@ -48,8 +48,8 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
     this.halfClosed = request.halfClosed;
   }
 
-  get isClosed(): boolean {
-    return this.headSent || this.state === 'over';
+  get canWriteHead(): boolean {
+    return !this.headSent && this.state !== 'over';
   }
 
   get pendingBytes(): number {

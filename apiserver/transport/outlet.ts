@@ -6,8 +6,8 @@ export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>
 
 /** The destination to which a response is written. It hides whether the client uses HTTP/1.1 or HTTP/2. */
 export interface Outlet {
-  /** true if the client has disconnected or the response has begun */
-  readonly isClosed: boolean;
+  /** false if the client has disconnected or the response has begun */
+  readonly canWriteHead: boolean;
   writeHead(code: number, headers: AnswerHeaders): void;
   /** Sends the headers now, before there is a body. */
   flushHead(): void;
@@ -67,8 +67,8 @@ export class ResponseOutlet implements Outlet {
     if (socket.destroyed) end();
   }
 
-  get isClosed(): boolean {
-    return this.#onOver === undefined || this.#raw.headersSent;
+  get canWriteHead(): boolean {
+    return this.#onOver !== undefined && !this.#raw.headersSent;
   }
 
   get pendingBytes(): number {
