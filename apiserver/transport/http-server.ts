@@ -3,6 +3,7 @@ import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
+import { limitHeldBytes } from '../../wire/http2/limit-held-bytes.ts';
 import { CertificateRenewal } from './certificate-renewal.ts';
 import { Http1Requests } from './http1-requests.ts';
 import { Http2Requests } from './http2-requests.ts';
@@ -100,6 +101,11 @@ export class HttpServer {
     this.#stopChecking = systemClock.every(Math.min(limitMs / checksPerLimit, checkPeriodMsMax), () => {
       const nowMs = systemClock.monotonicMs();
       for (const requests of this.#http2) requests.checkTimeouts(nowMs, this.#idleTimeoutMs);
+      limitHeldBytes(
+        this.#http2,
+        (requests) => requests.unfinishedBytes,
+        (requests) => requests.destroy(),
+      );
     });
   }
 

@@ -101,6 +101,14 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     return this.#streams.size;
   }
 
+  get unfinishedBytes(): number {
+    return this.#unfinishedBytes;
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+
   get(streamId: number): RequestStream | undefined {
     return this.#streams.get(streamId);
   }

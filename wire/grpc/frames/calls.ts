@@ -69,6 +69,11 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     return this.#calls.size;
   }
 
+  /** The size of incomplete requests, and of the responses that the client has stopped reading. */
+  get heldBytes(): number {
+    return this.#assemblingBytes + (this.#idleChecks > idleChecksMax ? this.#writer.windows.queuedBytes : 0);
+  }
+
   get(streamId: number): Call | undefined {
     return this.#calls.get(streamId);
   }

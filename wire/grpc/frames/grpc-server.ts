@@ -3,6 +3,7 @@ import { TLSSocket } from 'node:tls';
 import { nextWakeUpMs, sleep, systemClock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import { Connection } from '../../http2/connection.ts';
+import { limitHeldBytes } from '../../http2/limit-held-bytes.ts';
 import { commonNameOf } from '../common-name.ts';
 import { grpcOnly } from '../http-answer.ts';
 import { handshakeMs, PortMux } from '../port-mux.ts';
@@ -165,6 +166,11 @@ class SocketServer implements GrpcServer {
       if (!connection.started && nowMs - sinceMs > handshakeMs) connection.destroy();
       else keepAlive.look(nowMs);
     }
+    limitHeldBytes(
+      this.#peers,
+      ({ calls }) => calls.heldBytes,
+      ({ connection }) => connection.destroy(),
+    );
     if (this.#idle !== undefined && !this.#busy) this.#idle();
     return this.#idle === undefined ? nextMs : nowMs;
   }
