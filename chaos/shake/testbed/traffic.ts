@@ -1,4 +1,5 @@
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
+import { allKinds } from '../../../api/kinds/all-kinds.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { isLock, namedOf } from '../judge/state.ts';
 import type { OperatorAction, Named, Write } from '../run.ts';
@@ -29,19 +30,10 @@ function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
   }
 }
 
-/** The resources whose key prefix in the store differs from their name. */
-const keyFolders: Readonly<Record<string, string>> = {
-  nodes: 'minions',
-  ingresses: 'ingress',
-  services: 'services/specs',
-  endpoints: 'services/endpoints',
-  replicationcontrollers: 'controllers',
-};
-const builtInGroup = /^[^.]*$|\.k8s\.io$/;
-
-export const isKeyOf = (key: string, { resource, group }: Pick<Request['info'], 'resource' | 'group'>): boolean =>
-  key.startsWith(`/registry/${group}/${resource}/`) ||
-  (builtInGroup.test(group) && key.startsWith(`/registry/${keyFolders[resource] ?? resource}/`));
+export function isKeyOf(key: string, { resource, group }: Pick<Request['info'], 'resource' | 'group'>): boolean {
+  const builtIn = allKinds.find(({ info }) => info.resource === resource && info.group === group);
+  return key.startsWith(`/registry/${builtIn?.storage ?? `${group}/${resource}`}/`);
+}
 
 /** True for answers that a correct operator routinely gets: a conflict, or an object that does not exist. */
 function isExpected({ verb }: Request['info'], code: number, message: string): boolean {
