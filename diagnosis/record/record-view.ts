@@ -1,7 +1,9 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
+import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { addToGroup } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
-import { nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
+import { listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
 import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
@@ -74,6 +76,18 @@ export class RecordView implements ClusterView {
         pod?.metadata?.deletionTimestamp !== undefined || /Succeeded|Failed/.test(pod?.status?.phase ?? '');
       return pod === undefined || hasEnded ? [] : [pod];
     });
+  }
+
+  usersOf(claim: WithMetadata): readonly string[] {
+    this.read.add('pods');
+    const key = `claim users in ${namespaceOf(claim)} ${this.#record.versionOf('pods')}`;
+    let users = this.#unpacked.get(key) as Map<string, string[]> | undefined;
+    if (users === undefined) {
+      this.#unpacked.set(key, (users = new Map()));
+      for (const pod of listOf<Pod>(this, 'pods', namespaceOf(claim)))
+        if (pod.spec?.nodeName) for (const name of claimNamesOf(pod)) addToGroup(users, name, this.rootOf(pod).name);
+    }
+    return users.get(nameOf(claim)) ?? [];
   }
 
   rootOf(object: WithMetadata): ObjectLink {

@@ -26,6 +26,8 @@ export interface ClusterView {
    * as duplicates, and only one of them is returned.
    */
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
+  /** Returns the names of the workloads whose scheduled pods use a PersistentVolumeClaim. */
+  usersOf(claim: WithMetadata): readonly string[];
   /** Returns the object's top-level owner, or the object itself if it has no owner. */
   rootOf(object: WithMetadata): ObjectLink;
   /** Returns an object's events, oldest first. If `container` is given, omits events about other containers. */

@@ -1,4 +1,4 @@
-import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
 import { conditionOf, groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
@@ -7,7 +7,6 @@ import type { Cause } from './cause.ts';
 import { msSince, nameOf, namespaceOf, abbreviatedList } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
-import { usersOf } from './volume-causes.ts';
 
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
@@ -41,7 +40,7 @@ function serviceCidrCause(range: AnyObject): Cause | undefined {
 function finalizerCause(object: AnyObject, finalizers: readonly string[], cluster: ClusterView): Cause {
   const more = { field: 'metadata.finalizers' };
   if (finalizers.includes('kubernetes.io/pvc-protection')) {
-    const users = abbreviatedList(usersOf(object as PersistentVolumeClaim, cluster));
+    const users = abbreviatedList(cluster.usersOf(object));
     return warning(
       `${effect}: pods still use it`,
       `It is kept while pods mount it: ${users || 'this includes finished pods'}.`,

@@ -154,12 +154,6 @@ export const podClaimCause = (pod: Pod, cluster: ClusterView): Cause | undefined
     );
   });
 
-/** Returns the names of the workloads whose pods use a claim. */
-export const usersOf = (claim: PersistentVolumeClaim, cluster: ClusterView): string[] =>
-  listOf<Pod>(cluster, 'pods', namespaceOf(claim))
-    .filter((pod) => pod.spec?.nodeName && claimNamesOf(pod).includes(nameOf(claim)))
-    .map((pod) => cluster.rootOf(pod).name);
-
 const mountRules: readonly Rule[] = [
   [
     /(configmap|secret) "([^"]+)" not found/i,
