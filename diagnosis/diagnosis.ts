@@ -77,7 +77,7 @@ export interface Scope {
   readonly stalled?: readonly StalledLoop[];
 }
 
-/** Returns the last lines of a container's log; none if it cannot be read. */
+/** Returns the last lines of a container's log. Throws if it cannot be read. */
 export async function lastLines(
   client: KubeClient,
   pod: ObjectLink,
@@ -91,9 +91,7 @@ export async function lastLines(
     limitBytes: String(logBytesMax),
   });
   const path = `${resourcePath(pods, pod.namespace, pod.name, 'log')}?${query.toString()}`;
-  const text = await client
-    .request<unknown>('GET', path, undefined, timeoutSignal(logTimeoutMs), '*/*')
-    .catch(() => '');
+  const text = await client.request<unknown>('GET', path, undefined, timeoutSignal(logTimeoutMs), '*/*');
   // `limitBytes` cuts off the newest lines, which matter most
   if (count > 1 && typeof text === 'string' && Buffer.byteLength(text) >= logBytesMax)
     return lastLines(client, pod, { container, previous }, Math.ceil(count / 4));
@@ -115,7 +113,7 @@ async function findingOf(
   const { log } = problem.cause;
   const cluster = new RecordView(record, knows, nowMs);
   const pod = first.kind === 'pods' ? cluster.get<Pod>('pods', first.namespace, first.name) : undefined;
-  const read = log === undefined ? [] : await lastLines(client, first, log, readLinesMax);
+  const read = log === undefined ? [] : await lastLines(client, first, log, readLinesMax).catch(() => []);
   const { lines = read, mistake } = pod ? await inspectContainer(client, cluster, pod, problem.cause, read) : {};
   const cause = withMistake(problem.cause, mistake);
   const top = record.objects.get(subject.uid);

@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { lastLines } from '../../diagnosis/diagnosis.ts';
 import { fieldInTemplate } from '../../diagnosis/model/evidence.ts';
 import type { Evidence, EvidenceRequest } from '../../diagnosis/model/evidence.ts';
 import { excerptOfLog, readLinesMax } from '../../diagnosis/model/mistakes/log-excerpt.ts';
@@ -17,17 +18,8 @@ import { excerptOf } from './yaml-lines.ts';
 const logLines = 30;
 
 async function logOf(api: ApiAccess, { of, log }: EvidenceRequest): Promise<Evidence> {
-  const query = new URLSearchParams({
-    container: log?.container ?? '',
-    tailLines: String(readLinesMax),
-    ...(log?.previous === true && { previous: 'true' }),
-  });
-  const path = `${await api.pathOf('pods', of.namespace, of.name, 'log')}?${query.toString()}`;
   try {
-    const text = await api.transport.request({ method: 'GET', path, accept: '*/*' });
-    return {
-      log: (typeof text === 'string' ? text : JSON.stringify(text ?? '')).split('\n').filter(Boolean),
-    };
+    return log === undefined ? {} : { log: await lastLines(api.client, of, log, readLinesMax) };
   } catch (error) {
     return { logFailure: messageOf(error) };
   }
@@ -58,7 +50,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
 export const showEvidence =
   (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'evidence'> =>
   async (request, { send }) => {
-    const { of, field, log, wantsNode = false, at } = request;
+    const { of, field, wantsNode = false, at } = request;
     const atMs = at === '' ? Infinity : Date.parse(at);
     const recorded = record.objects.get(of.uid);
     const object = recorded && record.versionAt(recorded, atMs);
@@ -70,7 +62,7 @@ export const showEvidence =
     await add(field === undefined ? {} : fieldLines(record, request, atMs));
     // logs can be read only for the live state, not for a time in the past
     if (of.kind === 'pods' && object !== undefined && atMs === Infinity) {
-      const read = log === undefined ? {} : await logOf(api, request);
+      const read = await logOf(api, request);
       const cluster = new RecordView(record, knows, systemClock.nowMs());
       const { lines, mistake } = await inspectContainer(api.client, cluster, object as Pod, request, read.log ?? []);
       const marked = mistake?.field === undefined ? {} : fieldLines(record, { ...request, field: mistake.field }, atMs);

@@ -52,7 +52,7 @@ export async function explainObject(
         const title = `${recorded.link.name}/${container}`;
         if (problems.includes(title)) return [];
         const log = { container, previous: false };
-        const logged = await lastLines(client, recorded.link, log);
+        const logged = await lastLines(client, recorded.link, log).catch(() => []);
         const { lines } = await inspectContainer(client, view, pod, { log }, logged);
         return section(`log of ${title}`, lines);
       });
