@@ -11,7 +11,13 @@ const pod = (uid: string, version: number) => ({
 });
 
 /** Plays the lists in order, and the events as the first watch. `wanted` are the uids that must be left. */
-async function play(test: Test, lists: (object[] | Error)[], events: (object | Error)[], wanted: string) {
+async function play(
+  test: Test,
+  lists: (object[] | Error)[],
+  events: (object | Error)[],
+  wanted: string,
+  kinds = async () => [kind],
+) {
   const resource = {
     async list() {
       const items = lists.shift() ?? [];
@@ -29,7 +35,7 @@ async function play(test: Test, lists: (object[] | Error)[], events: (object | E
   };
   let isOver = false;
   const client = { resource: () => resource, request: () => Promise.reject(new Error('not served')) };
-  const api = { kinds: async () => [kind], ref: async () => kind, client };
+  const api = { kinds, ref: async () => kind, client };
   const record = new ClusterRecord();
   const abort = new AbortController();
   const running = new RecordFeed(api as never, record, 'default', async () => {}).run(abort.signal);
@@ -60,3 +66,9 @@ void t.test('a first list that is throttled is tried again', (t) =>
     'a',
   ),
 );
+
+void t.test('a list of CRDs after an expired watch makes the feed look for new kinds', async (t) => {
+  const kinds = t.captureFn(async () => [{ ...kind, id: 'customresourcedefinitions.apiextensions.k8s.io' }]);
+  await play(t, [[], [pod('a', 9)]], [new ApiError(410, 'Expired', 'too old')], 'a', kinds);
+  await eventually('discovery has run again', () => kinds.calls.length > 1);
+});

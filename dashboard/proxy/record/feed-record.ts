@@ -238,6 +238,7 @@ export class RecordFeed implements FeedState {
       begin: () => feed.begin(),
       page: (body) => feed.page(body),
       complete: () => {
+        if (feed.isListed && definitions.has(kind.id)) this.#definitionsChanged.ring();
         feed.complete();
         isListed();
       },
