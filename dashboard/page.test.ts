@@ -55,6 +55,16 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     await eventually('each line is shown once', async () => (await shown.allTextContents()).join() === 'first,second');
   });
 
+  await t.test('a table shows times as ages, also in the count of restarts', async (t) => {
+    const at = new Date(Date.now() - 20.5 * 3_600_000).toISOString();
+    const columns = [{ name: 'Name' }, { name: 'Restarts' }, { name: 'Last Seen', type: 'time' }];
+    const rows = [{ uid: 'u', namespace: 'shop', name: 'web', cells: ['web', `3 (${at} ago)`, at] }];
+    answers.table = { columns, emptyColumns: [], rows, from: 0, total: 1, matching: 1, isComplete: true };
+    await page.evaluate("location.hash = '#/list/pods'");
+    t.match(await page.locator('tr:has(time)').textContent(), /3 \(20h ago\)20h/);
+    await page.goBack();
+  });
+
   await t.test('the editor applies the text that it shows, and then closes', async (t) => {
     await click('Edit');
     for (const text of ['b', 'c']) {

@@ -30,7 +30,7 @@ void t.test('isSelector distinguishes label selectors from search words', (t) =>
 
 void t.test('arrangeRows sorts durations and sizes by their value', async (t) => {
   for (const sorted of [
-    ['45s', '119s', '2m5s', '59m', '3h', '2d1h'],
+    ['45s', '119s', '2m5s', '59m', '3h', '2d1h', '400d', '2y', '2y5d'],
     ['900Ki', '500Mi', '1G', '1Gi', '1536Mi', '1Ti'],
   ]) {
     const arranged = arrangeRows(

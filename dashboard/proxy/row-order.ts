@@ -1,4 +1,5 @@
 import { parseQuantity } from '../../api/meta/quantity.ts';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
 
 const numberDigits = 20;
@@ -10,16 +11,16 @@ const numberDigits = 20;
 const orderKey = (text: string): string =>
   text.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(numberDigits, '0'));
 
-const unitSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400, y: 31_536_000 };
+/** Returns the milliseconds of a duration in a table, where it may begin with years. Undefined for any other text. */
+export const cellDurationMs = (text: string): number | undefined =>
+  /^(\d+[smhdy])+$/.test(text)
+    ? ownDurationMs(text.replace(/^(\d+)y(?:(\d+)d)?/, (_, years, days = 0) => `${years * 365 + Number(days)}d`))
+    : undefined;
 
 /** Sizes such as `500Mi` and durations such as `2m5s` sort by their value. */
 function cellKey(text: string): number | string {
   if (/^\d+(k|Ki|[MGTP]i?)$/.test(text)) return Number(parseQuantity(text).nano);
-  if (!/^(\d+[smhdy]){1,2}$/.test(text)) return orderKey(text);
-  return [...text.matchAll(/(\d+)(\D)/g)].reduce(
-    (sum, [, n, unit = '']) => sum + Number(n) * (unitSeconds[unit] ?? 0),
-    0,
-  );
+  return cellDurationMs(text) ?? orderKey(text);
 }
 
 const nameKeys = new WeakMap<TableRow, string>();

@@ -1,9 +1,11 @@
 import { exactJson } from '../../api/meta/large-integer.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
+import { rfc3339, systemClock } from '../../base/clock.ts';
 import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
 import type { KubeClient, ResourceRef } from '../../client/types.ts';
 import type { Cell, TableColumn, TableRow } from '../model/tables.ts';
 import { followList } from './follow-list.ts';
+import { cellDurationMs } from './row-order.ts';
 
 /** Longer lists are truncated. Users can filter by namespace or label to see the rest. */
 export const rowsMax = 50_000;
@@ -29,8 +31,19 @@ const plainColumns = [
   { name: 'Age', type: 'string' },
 ];
 
-const cellOf = (value: unknown): Cell => {
+/** Built-in kinds declare these columns as strings, although they hold ages. */
+const ageColumns = new Set(['Age', 'First Seen', 'Last Seen', 'Last Schedule']);
+
+/** Converts an age that the server has just printed to a time, so that the page can keep the age current. */
+function timeOf(age: string): string {
+  const ms = cellDurationMs(age);
+  return ms === undefined ? age : rfc3339(Math.max(0, systemClock.nowMs() - ms));
+}
+
+const cellOf = (value: unknown, column: TableColumn | undefined): Cell => {
   if (value === null || value === undefined || value === '<none>' || value === '<unset>') return null;
+  if (typeof value === 'string' && column?.type === 'time') return timeOf(value);
+  if (typeof value === 'string' && column?.name === 'Restarts') return value.replace(/\w+(?= ago\)$)/, timeOf);
   return typeof value === 'object' ? exactJson(value) : (value as Cell);
 };
 
@@ -110,7 +123,9 @@ export class TableList implements Follower<ApiTable>, TableSource {
     for (const { cells, object } of table.rows ?? plain ?? []) {
       const { uid, name = '', namespace = '', creationTimestamp = null } = object?.metadata ?? {};
       const id = uid ?? `${namespace}/${name}`;
-      const known = cells.map((cell, i) => (i === this.#ageColumn ? creationTimestamp : cellOf(cell)));
+      const known = cells.map((cell, i) =>
+        i === this.#ageColumn ? creationTimestamp : cellOf(cell, this.#columns[i]),
+      );
       rows.set(id, { uid: id, namespace, name, cells: known });
     }
   }
@@ -118,10 +133,11 @@ export class TableList implements Follower<ApiTable>, TableSource {
   #readColumns(definitions: NonNullable<ApiTable['columnDefinitions']>): void {
     // the page computes the Age column itself, because the server's formatted age would soon be stale
     this.#ageColumn = definitions.findIndex(({ name }) => name === 'Age');
-    this.#columns = definitions.map(({ name, type, description = '', priority = 0 }, i) => ({
+    this.#columns = definitions.map(({ name, type, description = '', priority = 0 }) => ({
       name,
       description,
-      type: i === this.#ageColumn ? 'time' : type === 'integer' || type === 'number' ? 'number' : 'text',
+      type:
+        type === 'date' || ageColumns.has(name) ? 'time' : type === 'integer' || type === 'number' ? 'number' : 'text',
       isWide: priority > 0,
     }));
   }

@@ -18,7 +18,14 @@ const stateColumns = new Set(['Status', 'Ready', 'Phase', 'State', 'Condition'])
 
 function CellText({ column, cell, status }: { column: TableColumn; cell: Cell; status: string }) {
   if (cell === null || cell === '') return <>–</>;
-  if (column.type === 'time') return <Age since={String(cell)} />;
+  if (column.type === 'time' && /^\d{4}-/.test(String(cell))) return <Age since={String(cell)} />;
+  const [, restarts, since] = /^(\d+) \((\S+Z) ago\)$/.exec(String(cell)) ?? [];
+  if (since !== undefined)
+    return (
+      <>
+        {restarts} (<Age since={since} /> ago)
+      </>
+    );
   // do not show `0/1` as waiting for a pod that has failed or completed
   const isShownByStatus = column.name === 'Ready' && (isDone(status) || levelOfWord('Status', status) !== 'good');
   const isState = stateColumns.has(column.name) && !isShownByStatus;
