@@ -41,9 +41,7 @@ export interface View {
   hasLease(lease: LeaseName): boolean;
 }
 
-export type Effect =
-  | { readonly result: Result; readonly events: readonly Event[] }
-  | { readonly error: StateError; readonly id?: Key };
+export type Effect = { readonly result: Result; readonly events: readonly Event[] } | { readonly error: StateError };
 
 /** The expiry of a lease, which the store triggers without a client. It deletes the lease's keys in one revision. */
 export interface LeaseEndRequest {
@@ -102,7 +100,7 @@ const deletion = (prevKv: Kv, modRevision: number): Event => ({
   prevKv,
 });
 
-const sign = (a: string | number, b: string | number): number => (a < b ? -1 : a > b ? 1 : 0);
+const sign = <T extends string | number | bigint>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 const verdicts: Readonly<Record<Compare['result'], (difference: number) => boolean>> = {
   '=': (d) => d === 0,
   '!=': (d) => d !== 0,
@@ -120,10 +118,7 @@ const operands: Readonly<Record<Compare['target'], (kv: Kv | undefined) => strin
 /** Compares a key's field with the operand. Lease ids are decimal strings, but are compared as numbers. */
 function difference(compare: Compare, kv: Kv | undefined): number {
   const found = operands[compare.target](kv);
-  if (compare.target !== 'lease') return sign(found, compare.operand);
-  const a = BigInt(found);
-  const b = BigInt(compare.operand);
-  return a < b ? -1 : a > b ? 1 : 0;
+  return compare.target === 'lease' ? sign(BigInt(found), BigInt(compare.operand)) : sign(found, compare.operand);
 }
 
 /**
@@ -248,11 +243,7 @@ class Run {
   #range(range: RangeRequest): RangeResult {
     const revision = range.revision ?? 0;
     const all =
-      revision > 0 && revision < this.#base.revision
-        ? this.#base.at(revision).list(range.key, range.rangeEnd)
-        : revision > 0 && revision === this.#base.revision && this.events.length > 0
-          ? this.#base.list(range.key, range.rangeEnd)
-          : this.#list(range.key, range.rangeEnd);
+      revision > 0 ? this.#base.at(revision).list(range.key, range.rangeEnd) : this.#list(range.key, range.rangeEnd);
     const count = all.length;
     if (range.countOnly === true) return { kind: 'range', kvs: [], count, more: false };
     const limit = range.limit !== undefined && range.limit > 0 ? range.limit : Infinity;

@@ -1,3 +1,4 @@
+import { addToGroup } from '../base/grouped.ts';
 import { noLease } from './history.ts';
 import type { History, LeaseName, Operation, Time } from './history.ts';
 
@@ -15,11 +16,17 @@ export interface Grant {
 /** Computes the earliest possible expiry of each lease in a history. */
 export class LeaseTimes {
   readonly #grants = new Map<LeaseName, Grant[]>();
+  readonly #keptUntil = new Map<LeaseName, Time>();
 
   constructor(history: Pick<History, 'operations' | 'unitsPerSecond'>) {
     const { unitsPerSecond } = history;
     for (const operation of history.operations) {
       const { request, outcome, call } = operation;
+      if (request.kind === 'lease-keep-alive' && outcome.status === 'ok' && 'ttlSeconds' in outcome.response) {
+        const until = call + outcome.response.ttlSeconds * (unitsPerSecond ?? 0);
+        if (until > Math.max(call, this.#keptUntil.get(request.lease) ?? call))
+          this.#keptUntil.set(request.lease, until);
+      }
       if (request.kind !== 'lease-grant' || outcome.status === 'failed' || outcome.status === 'error') continue;
       const answered =
         outcome.status === 'ok' && outcome.response.kind === 'lease-grant' ? outcome.response : undefined;
@@ -27,9 +34,7 @@ export class LeaseTimes {
       if (lease === noLease) continue;
       const ttlSeconds = Math.min(request.ttlSeconds, answered?.ttlSeconds ?? Infinity);
       const endEarliest = unitsPerSecond === undefined ? call : call + ttlSeconds * unitsPerSecond;
-      const list = this.#grants.get(lease) ?? [];
-      list.push({ lease, operation, endEarliest });
-      this.#grants.set(lease, list);
+      addToGroup(this.#grants, lease, { lease, operation, endEarliest });
     }
   }
 
@@ -39,6 +44,11 @@ export class LeaseTimes {
 
   of(lease: LeaseName): readonly Grant[] {
     return this.#grants.get(lease) ?? [];
+  }
+
+  /** Returns the time until which keep-alives protect the lease's keys. They count only if its id was granted once. */
+  keptUntil(lease: LeaseName): Time {
+    return this.of(lease).length > 1 ? -Infinity : (this.#keptUntil.get(lease) ?? -Infinity);
   }
 
   mayHaveEnded(lease: LeaseName, until: Time): boolean {

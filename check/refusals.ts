@@ -1,3 +1,4 @@
+import { addToGroup } from '../base/grouped.ts';
 import { partitionPoint } from '../base/partition-point.ts';
 import { describeOperation } from './describe.ts';
 import type { Findings } from './report.ts';
@@ -35,10 +36,8 @@ export class Refusals {
     this.#old = new Set(history.initial?.kvs.map(({ lease }) => lease));
     for (const operation of history.operations) {
       const { request, outcome } = operation;
-      if (request.kind !== 'lease-revoke' || !isPossible(outcome.status)) continue;
-      const list = this.#revokes.get(request.lease) ?? [];
-      list.push(operation);
-      this.#revokes.set(request.lease, list);
+      if (request.kind === 'lease-revoke' && isPossible(outcome.status))
+        addToGroup(this.#revokes, request.lease, operation);
     }
     this.#answered = answeredRevisions(history.operations);
   }

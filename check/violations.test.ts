@@ -372,6 +372,16 @@ const watchCases: Readonly<Record<string, Case>> = {
     corrupt: (story) =>
       story.watches[0]!.responses.splice(2, 2, eventResponses(story, 1)[2]!, eventResponses(story, 1)[1]!),
   },
+  'reordered events of one transaction': {
+    checker: 'Ordered',
+    says: /put p at 9 came after put q at 9/,
+    corrupt: (story) => eventResponses(story, 1)[7]!.events.reverse(),
+  },
+  'progress beyond the last revision': {
+    checker: 'Bookmarkable',
+    says: /progress at revision 12, which never existed/,
+    corrupt: (story) => (story.watches[0]!.responses.at(-1)!.revision = 12),
+  },
   'an event twice': {
     checker: 'Unique',
     says: /came twice: put b=2 at 3/,
@@ -564,4 +574,19 @@ void t.test('a lagging member may refuse a serializable read of a revision that 
   operation(story, 12).outcome = { status: 'error', error: 'future-revision' };
   t.strictSame(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);
   t.end();
+});
+
+void t.test('a keep-alive postpones the expiry, even if the revisions do not name the leases that end', async (t) => {
+  const story = buildStory();
+  Object.assign(operation(story, 7).request, { ttlSeconds: 1 });
+  const violationsAfter = (call: number): string[] => {
+    Object.assign(operation(story, 9), {
+      call,
+      request: { kind: 'lease-keep-alive', lease: '7' },
+      outcome: { status: 'ok', response: { kind: 'lease-keep-alive', ttlSeconds: 1, revision: 6 } },
+    });
+    return checkHistory({ ...story, unitsPerSecond: 10 }).violations.map(({ text }) => text);
+  };
+  t.strictSame(violationsAfter(82), []);
+  t.match(violationsAfter(83), [/ended lease 7 before its TTL was over/]);
 });

@@ -2,11 +2,10 @@ import { addToGroup } from '../../base/grouped.ts';
 import { describeEvents, describeOperation } from '../describe.ts';
 import { eventsDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
-import type { Event, Key, LeaseName, Operation, TxnStep } from '../history.ts';
+import type { Event, Key, LeaseName, Operation, Response, TxnStep } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
-import type { Response } from '../history.ts';
 
 /** An operation that got a response. The response's revision gives its position in the history. */
 export interface Placed {
@@ -159,7 +158,7 @@ class CandidateIndex {
       // a lease that was granted before the history began may expire at any time
       ends =
         grants.length > 0
-          ? grants.map(({ endEarliest }) => ({ lease, earliest: endEarliest }))
+          ? grants.map(({ endEarliest }) => ({ lease, earliest: Math.max(endEarliest, this.#leases.keptUntil(lease)) }))
           : [{ lease, earliest: -Infinity }];
       this.#ends.set(lease, ends);
     }

@@ -23,11 +23,13 @@ function* filter({ watch, delivered }: Watched): Generator<string> {
   }
 }
 
-/** Revisions never decrease on one stream. */
-function* ordered({ delivered }: Watched): Generator<string> {
+/** Revisions never decrease on one stream, and the events of one revision keep their order. */
+function* ordered({ delivered, truth: { timeline } }: Watched): Generator<string> {
+  const placeOf = (event: Event): number =>
+    timeline.events(event.kv.modRevision).findIndex((one) => sameEvent(one, event));
   let last: Event | undefined;
   for (const { event } of delivered) {
-    if (last !== undefined && event.kv.modRevision < last.kv.modRevision) {
+    if (last !== undefined && (event.kv.modRevision - last.kv.modRevision || placeOf(event) - placeOf(last)) < 0) {
       yield `${nameOf(event)} came after ${nameOf(last)}`;
     }
     last = event;
@@ -69,6 +71,7 @@ function* bookmarkable(watched: Watched): Generator<string> {
       seen.add(idOf(event));
     }
     if (kind !== 'progress') continue;
+    if (revision > watched.truth.timeline.last) yield `progress at revision ${revision}, which never existed`;
     if (revision < mark) yield `progress went back from revision ${mark} to ${revision}`;
     else if (revision < highest) yield `progress at revision ${revision} after an event of revision ${highest}`;
     const from = Math.max(start ?? revision + 1, mark + 1);
