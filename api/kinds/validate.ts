@@ -9,6 +9,8 @@ import { apiVersionOf, structOf, typeNode, type GroupVersionKind, type TypeNode 
 import type { Kind } from './kind.ts';
 import { kindOf } from './lookup.ts';
 
+type UpdateValidator = (object: KubeObject, old: KubeObject) => FieldError[];
+
 function recordOf(gvk: GroupVersionKind): Kind {
   const record = kindOf(gvk);
   if (record === undefined) throw new Error(`${apiVersionOf(gvk)} has no built-in kind ${gvk.kind}`);
@@ -55,7 +57,7 @@ function updateErrors(
   gvk: GroupVersionKind,
   object: KubeObject,
   old: KubeObject,
-  validate: Kind['validateUpdate'] = () => [],
+  validate: UpdateValidator,
 ): FieldError[] {
   let own = validate(object, old);
   // Validators compare immutable fields as text, but `1Gi` equals `1073741824`. Only refused updates pay for the copy.
@@ -66,15 +68,26 @@ function updateErrors(
   return [...errors, ...newErrors(own, errors)];
 }
 
+/**
+ * Drops the errors that the stored object already has. An older release with fewer rules may have stored it, and
+ * clients must still be able to update it, for example to remove a finalizer.
+ */
+const keepingStoredFaults =
+  (validate: UpdateValidator = () => []): UpdateValidator =>
+  (object, old) => {
+    const errors = validate(object, old);
+    return errors.length === 0 ? errors : newErrors(errors, validate(old, old));
+  };
+
 /** Validates an update. The caller must first fill a missing resourceVersion, uid or creationTimestamp from `old`. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
-  ...updateErrors(gvk, object, old, recordOf(gvk).validateUpdate),
+  ...updateErrors(gvk, object, old, keepingStoredFaults(recordOf(gvk).validateUpdate)),
   ...validateNewFinalizers(gvk, object, old),
 ];
 
 /** Validates an update through `/status`. `object` already has the old spec. */
 export const validateStatusUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>
-  updateErrors(gvk, object, old, recordOf(gvk).validateStatusUpdate);
+  updateErrors(gvk, object, old, keepingStoredFaults(recordOf(gvk).validateStatusUpdate));
 
 export function validateSubresourceUpdate(
   gvk: GroupVersionKind,

@@ -14,6 +14,7 @@ const known: readonly (readonly [group: string, title: RegExp, why: string])[] =
   ['networking', /^ingress with an empty list of rules$/, 'the error shows an empty list as if it were absent'],
   ['certificates', /^request is approved and denied$|^request is denied after its approval$/, laterRules],
   ['certificates', /^request as a table$/, 'our column descriptions come from the v1 API'],
+  ['pod-certificates', /^request gets a label in v1$/, 'we keep the fields that v1 lacks, so the spec is unchanged'],
   ['cluster-classes', /^attachment with an empty spec$|^attachment by a bad driver$/, laterRules],
   ['control', /^level (of an unknown|without limits|with both|with Queue|with Reject)|^exempt level is/, laterRules],
   ['control', /^slice without addresses$/, laterRules],

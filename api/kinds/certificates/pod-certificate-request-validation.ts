@@ -1,7 +1,7 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, omitValue, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { fieldImmutable, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec as Spec } from '../../types/certificates-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { each, named } from '../../validation/field-checks.ts';
@@ -61,16 +61,6 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
     ...(spec && (hasStub(spec) || hasOlderKey(spec)) ? [] : [invalid('spec', omitValue, noKey)]),
   ];
 }
-
-/**
- * The spec is immutable. v1 lacks the field `pkixPublicKey`, so a request that uses it appears to have no key when read
- * as v1. Updating such a request through v1 would lose the key, so that is refused.
- */
-export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
-  ...(hasStub(old.spec) || hasOlderKey(old.spec)
-    ? validateImmutable(request.spec, old.spec, 'spec')
-    : [invalid('spec', request.spec, fieldImmutable)]),
-];
 
 function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
   let known = 0;

@@ -1,6 +1,7 @@
 import { labelsText, nameOf } from '../../columns/cell-text.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
+import { validateImmutable } from '../../meta/object-meta.ts';
 import type { GroupVersionKind } from '../../schema/schema.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec } from '../../types/certificates-v1beta1.ts';
 import { kind } from '../kind.ts';
@@ -13,7 +14,6 @@ import {
   isIssued,
   stateOf,
   validateRequest,
-  validateRequestUpdate,
   validateStatusUpdate,
 } from './pod-certificate-request-validation.ts';
 
@@ -32,7 +32,7 @@ export const podCertificateRequest = kind<PodCertificateRequest>({
   plural: 'podcertificaterequests',
   unconditionalUpdate: false,
   validate: validateRequest,
-  validateUpdate: validateRequestUpdate,
+  validateUpdate: (request, old) => validateImmutable(request.spec, old.spec, 'spec'),
   validateStatusUpdate,
   async checkNew({ spec }) {
     if (spec && hasStub(spec)) return stubRequestErrors(spec.stubPKCS10Request);

@@ -1,5 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, newErrors, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -43,7 +43,7 @@ export const runtimeClass = kind<RuntimeClass>({
     ...validatePodSettings(settings),
   ],
   validateUpdate: (object, old) => [
-    ...newErrors(validatePodSettings(object), validatePodSettings(old)),
+    ...validatePodSettings(object),
     ...validateImmutable(object.handler, old.handler, 'handler', null),
   ],
   warnings: ({ scheduling }) =>

@@ -1,5 +1,5 @@
 import { age, nameOf, unset } from '../../columns/cell-text.ts';
-import { duplicate, required, newErrors, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { TopologySelectorLabelRequirement, TopologySelectorTerm } from '../../types/core-v1.ts';
@@ -56,7 +56,7 @@ const validateStorageClass = (storageClass: StorageClass): FieldError[] => [
 ];
 
 const validateStorageClassUpdate = (storageClass: StorageClass, old: StorageClass): FieldError[] => [
-  ...newErrors(validateStorageClass(storageClass), validateStorageClass(old)),
+  ...validateStorageClass(storageClass),
   ...validateImmutable(storageClass.parameters, old.parameters, 'parameters', null),
   ...validateImmutable(storageClass.provisioner, old.provisioner, 'provisioner', null),
   ...validateImmutable(storageClass.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy', null),

@@ -1,0 +1,49 @@
+import t from 'tap';
+import { seededRandom, type Random } from '../../base/random.ts';
+import { errorText } from '../meta/field-error.ts';
+import { structOf, typeNode, type TypeNode } from '../schema/schema.ts';
+import { allKinds } from './all-kinds.ts';
+import { completeObject, errorsOfNew, gvkOf, meta, podWith, type Json } from './testing/complete-object.ts';
+import { validateStatusUpdate, validateUpdate } from './validate.ts';
+
+const depthMax = 8;
+
+/** Returns a value that fits the type, but rarely the kind's rules. */
+function randomValue(node: TypeNode, random: Random, depth = 0): unknown {
+  if (node.kind === 'string') return ['a', 'Not valid', '10.0.0.1'][random.below(3)];
+  if (node.kind === 'quantity') return String(random.below(3) - 1);
+  if (node.kind === 'int32' || node.kind === 'int64') return random.below(3) - 1;
+  if (node.kind === 'list' || node.kind === 'map') {
+    const item = randomValue(node.element, random, depth);
+    if (item === undefined) return undefined;
+    return node.kind === 'list' ? [item] : { key: item };
+  }
+  if (node.kind !== 'struct' || depth === depthMax) return undefined;
+  const fields = [...structOf(node.name).fields].filter(() => depth === 0 || random.below(2) === 0);
+  return Object.fromEntries(fields.map(([name, field]) => [name, randomValue(field.node, random, depth + 1)]));
+}
+
+void t.test('a finalizer can be removed from any stored object, however invalid it is', async (t) => {
+  const refused: string[] = [];
+  let invalidCount = 0;
+  for (const { info } of allKinds.filter((kind) => kind.info.verbs.includes('update'))) {
+    const metadata = { ...meta, namespace: info.namespaced ? meta.namespace : undefined };
+    for (let seed = 1; seed <= 20; seed++) {
+      const fields = randomValue(typeNode(info.typeName), seededRandom(seed)) as Json;
+      const object = completeObject(info, { ...fields, metadata });
+      const old = completeObject(info, { ...fields, metadata: { ...metadata, finalizers: ['example.com/a'] } });
+      if (errorsOfNew(info, old).length > 0) invalidCount++;
+      const errors = [...validateUpdate(info, object, old), ...validateStatusUpdate(info, object, old)];
+      refused.push(...errors.map((error) => `${info.kind}, seed ${seed}: ${errorText(error)}`));
+    }
+  }
+  t.strictSame(refused, []);
+  t.ok(invalidCount > 500, 'most objects are invalid');
+});
+
+void t.test('a stored fault does not hide a new one', async (t) => {
+  const old = podWith({ hostname: 'Not valid' });
+  const changed = podWith({ hostname: 'Not valid', containers: [{ name: 'c', image: ' i' }], subdomain: 'a' });
+  const fields = validateUpdate(gvkOf('Pod'), changed, old).map(({ field }) => field);
+  t.strictSame(fields, ['spec.containers[0].image', 'spec']);
+});
