@@ -125,12 +125,18 @@ const selectsBy =
     return outcome.value;
   };
 
-/** Compiles a selector. Throws an error with Kubernetes' message if that fails. */
-export function deviceSelector(expression: string): DeviceSelects {
+/** Returns the program, or Kubernetes' message that says why the expression is invalid. */
+export function compileSelector(expression: string): Program | string {
   const compiled = compile(expression, environment);
-  if ('error' in compiled) throw new Error(`CEL compile error: ${refusalText(compiled)}`);
+  if ('error' in compiled) return refusalText(compiled);
   const { type } = compiled;
-  if (type.kind !== 'bool' && type.kind !== 'dyn')
-    throw new Error(`CEL compile error: must evaluate to bool or the unknown type, not ${type.toString()}`);
+  if (type.kind === 'bool' || type.kind === 'dyn') return compiled;
+  return `must evaluate to bool or the unknown type, not ${type.toString()}`;
+}
+
+/** Compiles a selector. Throws if it is invalid. */
+export function deviceSelector(expression: string): DeviceSelects {
+  const compiled = compileSelector(expression);
+  if (typeof compiled === 'string') throw new Error(`CEL compile error: ${compiled}`);
   return selectsBy(compiled);
 }

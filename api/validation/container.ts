@@ -14,6 +14,7 @@ import {
   oneOfIfSet,
   portNumber,
   protocols,
+  pullPolicy,
   requiredText,
 } from './field-checks.ts';
 import { isPortName } from '../meta/names.ts';
@@ -148,7 +149,7 @@ function validateCommon(container: Container, context: PodContext, path: string)
     ...validateEnvFrom(container.envFrom, `${path}.envFrom`),
     ...validateMounts(container, context, path),
     ...validateDevices(container, context, path),
-    ...oneOf(`${path}.imagePullPolicy`, container.imagePullPolicy, ['Always', 'IfNotPresent', 'Never']),
+    ...pullPolicy(`${path}.imagePullPolicy`, container.imagePullPolicy),
     ...validateResources(container.resources, `${path}.resources`),
     ...validateClaimNames(container.resources?.claims, context.spec, `${path}.resources.claims`),
     ...validateResizePolicy(container, context, `${path}.resizePolicy`),
@@ -158,9 +159,9 @@ function validateCommon(container: Container, context: PodContext, path: string)
 
 function validateResizePolicy(container: Container, context: PodContext, path: string): FieldError[] {
   const seen = new Set<string>();
-  return each(container.resizePolicy, path, (policy) => {
+  return each(container.resizePolicy, path, (policy, at) => {
     const errors: FieldError[] = [];
-    if (seen.has(policy.resourceName)) errors.push(duplicate(path, policy.resourceName));
+    if (seen.has(policy.resourceName)) errors.push(duplicate(at, policy.resourceName));
     seen.add(policy.resourceName);
     errors.push(...oneOf(path, policy.resourceName, ['cpu', 'memory']));
     errors.push(...oneOf(path, policy.restartPolicy, ['NotRequired', 'RestartContainer']));
@@ -207,6 +208,11 @@ export function validateInitContainers(context: PodContext, path: string): Field
     if (container.restartPolicy === 'Always') return [...errors, ...validateProbes(container, context, at)];
     for (const key of ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const) {
       errors.push(...forbiddenIf(container[key], `${at}.${key}`, notForInit));
+    }
+    for (const [i, { restartPolicy }] of (container.resizePolicy ?? []).entries()) {
+      if (restartPolicy !== 'RestartContainer') continue;
+      const why = "must not be set to 'RestartContainer' for non-sidecar initContainers";
+      errors.push(invalid(`${at}.resizePolicy[${i}].restartPolicy`, restartPolicy, why));
     }
     return errors;
   });

@@ -1,13 +1,15 @@
 /** Validates environment variables and their sources. */
-import { invalid, notSupported, required } from '../meta/field-error.ts';
+import { invalid, notFound, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { isConfigMapKey, isEnvVarName, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
+import { containersOf } from '../pods/containers.ts';
 import type {
   EnvFromSource,
   EnvVar,
   EnvVarSource,
   ObjectFieldSelector,
+  PodSpec,
   ResourceFieldSelector,
 } from '../types/core-v1.ts';
 import { dnsLabel, each, named, noBacksteps, requiredText } from './field-checks.ts';
@@ -84,6 +86,23 @@ function validateSource(variable: EnvVar, path: string): FieldError[] {
     errors.push(invalid(path, '', why));
   } else if (variable.value) errors.push(invalid(path, '', 'may not be specified when `value` is not empty'));
   else if (sources > 1) errors.push(invalid(path, '', 'may not have more than one field specified at a time'));
+  return errors;
+}
+
+/** A variable's `fileKeyRef` must name an `emptyDir` volume of the pod. */
+export function validateEnvFileVolumes(spec: PodSpec, path: string): FieldError[] {
+  const errors: FieldError[] = [];
+  const volumes = new Map(spec.volumes?.map((volume) => [volume.name, volume]));
+  for (const [container, containerAt] of containersOf(spec, path)) {
+    for (const [i, { valueFrom }] of (container.env ?? []).entries()) {
+      const name = valueFrom?.fileKeyRef?.volumeName;
+      if (name === undefined || volumes.get(name)?.emptyDir) continue;
+      const at = `${containerAt}.env[${i}].valueFrom.fileKeyRef.volumeName`;
+      errors.push(
+        volumes.has(name) ? invalid(at, name, 'referenced volume must be of type emptyDir') : notFound(at, name),
+      );
+    }
+  }
   return errors;
 }
 

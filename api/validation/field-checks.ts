@@ -42,6 +42,9 @@ export const oneOfIfSet = (path: string, value: string | undefined, supported: r
 export const forbiddenIf = (condition: unknown, path: string, why: string): FieldError[] =>
   condition ? [forbidden(path, why)] : [];
 
+export const pullPolicy = (path: string, value: string | undefined): FieldError[] =>
+  oneOf(path, value, ['Always', 'IfNotPresent', 'Never']);
+
 export const protocols = ['SCTP', 'TCP', 'UDP'] as const;
 
 export const portNumber = (path: string, port: number): FieldError[] =>

@@ -8,10 +8,11 @@ import { validateAnnotations } from '../meta/object-meta.ts';
 import { containersOf } from '../pods/containers.ts';
 import type { PodSpec, PodTemplateSpec } from '../types/core-v1.ts';
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from './container.ts';
+import { validateEnvFileVolumes } from './env.ts';
 import { dnsLabel, dnsSubdomain, each, forbiddenIf, named, oneOf, oneOfIfSet, qualifiedName } from './field-checks.ts';
 import { validateAnnotationsAgainstFields, validatePodAnnotations } from './pod-annotations.ts';
 import { validatePodLevelResources, validateResourceClaims } from './pod-resources.ts';
-import { validateQuantityValue } from './resources.ts';
+import { validateResources } from './resources.ts';
 import { validateAffinity, validateTolerations, validateTopologySpread } from './scheduling.ts';
 import { validatePodSecurityContext } from './security-context.ts';
 import { validateVolumes } from './volume.ts';
@@ -178,7 +179,7 @@ export function validatePodSpec(spec: PodSpec, path: string, podName?: string, i
       ...each(alias.hostnames, `${at}.hostnames`, (name, nameAt) => dnsSubdomain(nameAt, name)),
     ]),
   ];
-  return [...errors, ...validateClasses(spec, path)];
+  return [...errors, ...validateClasses(spec, path), ...validateEnvFileVolumes(spec, path)];
 }
 
 function validateClasses(spec: PodSpec, path: string): FieldError[] {
@@ -188,9 +189,7 @@ function validateClasses(spec: PodSpec, path: string): FieldError[] {
     if (name) errors.push(...isDns1123Subdomain(name).map((m) => invalid(`${path}.${key}`, name, m)));
   }
   errors.push(...oneOfIfSet(`${path}.preemptionPolicy`, spec.preemptionPolicy, ['PreemptLowerPriority', 'Never']));
-  for (const [name, value] of Object.entries(spec.overhead ?? {})) {
-    errors.push(...validateQuantityValue(name, value, `${path}.overhead.limits[${name}]`));
-  }
+  if (spec.overhead) errors.push(...validateResources({ limits: spec.overhead }, `${path}.overhead`));
   return [...errors, ...validateOs(spec, path)];
 }
 

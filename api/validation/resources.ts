@@ -1,16 +1,27 @@
 /** Validates resource requests and limits. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { compareQuantities, parseQuantity } from '../meta/quantity.ts';
+import { compareQuantities, isWhole, parseQuantity, QuantityError, unitsOf } from '../meta/quantity.ts';
 import type { ResourceRequirements } from '../types/core-v1.ts';
 import { isCounted, isHugePages, mayOvercommit, validateContainerResourceName } from './resource-names.ts';
 
 export function validateQuantityValue(name: string, text: string, path: string): FieldError[] {
   const quantity = parseQuantity(text);
   const errors = quantity.nano < 0n ? [invalid(path, text, 'must be greater than or equal to 0')] : [];
-  const wholeOnly = isCounted(name);
-  if (wholeOnly && quantity.nano % 1_000_000_000n !== 0n) errors.push(invalid(path, text, 'must be an integer'));
+  if (isCounted(name) && !isWhole(quantity)) errors.push(invalid(path, text, 'must be an integer'));
   return errors;
+}
+
+/** Huge pages are allocated whole, so the amount must be a multiple of the page size in the resource's name. */
+function validateWholePages(name: string, text: string, path: string): FieldError[] {
+  if (!isHugePages(name)) return [];
+  try {
+    const size = parseQuantity(name.slice('hugepages-'.length));
+    if (size.nano > 0n && isWhole(size) && unitsOf(parseQuantity(text)) % unitsOf(size) === 0n) return [];
+  } catch (error) {
+    if (!(error instanceof QuantityError)) throw error;
+  }
+  return [invalid(path, text, `${text} is not positive integer multiple of ${name}`)];
 }
 
 const podLevelResources = ['cpu', 'hugepages-', 'memory'];
@@ -29,15 +40,19 @@ export function validateResources(
     return fine ? [] : [notSupported(at, name, podLevelResources)];
   };
   const errors: FieldError[] = [];
-  for (const name of Object.keys(limits)) {
+  for (const [name, limit] of Object.entries(limits)) {
     const at = `${path}.limits[${name}]`;
-    errors.push(...checkName(name, at), ...validateQuantityValue(name, limits[name] as string, at));
+    errors.push(
+      ...checkName(name, at),
+      ...validateQuantityValue(name, limit, at),
+      ...validateWholePages(name, limit, at),
+    );
   }
-  for (const name of Object.keys(requests)) {
+  for (const [name, request] of Object.entries(requests)) {
     const at = `${path}.requests[${name}]`;
-    const request = requests[name] as string;
     errors.push(...checkName(name, at), ...validateQuantityValue(name, request, at));
     errors.push(...validateAgainstLimit(name, request, Object.hasOwn(limits, name) ? limits[name] : undefined, path));
+    errors.push(...validateWholePages(name, request, at));
   }
   const names = [...Object.keys(limits), ...Object.keys(requests)];
   if (names.some(isHugePages) && !names.includes('cpu') && !names.includes('memory')) {

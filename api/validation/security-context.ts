@@ -2,6 +2,7 @@
 import { duplicate, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { isInRange } from '../meta/names.ts';
+import { sysctlNamespace } from '../pods/sysctl-namespace.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../types/core-v1.ts';
 import { validateWindowsOptions } from './windows.ts';
 import { each, localPath, oneOfIfSet } from './field-checks.ts';
@@ -96,7 +97,10 @@ export function validatePodSecurityContext(spec: PodSpec, path: string): FieldEr
       }
       if (names.has(name)) return [duplicate(`${at}.name`, name)];
       names.add(name);
-      return [];
+      const namespace = sysctlNamespace(name.replaceAll('/', '.'));
+      const field = namespace === 'network' ? 'hostNetwork' : 'hostIPC';
+      if (namespace === undefined || !spec[field]) return [];
+      return [invalid(`${at}.name`, name, `may not be specified when '${field}' is true`)];
     }),
     ...oneOfIfSet(`${path}.fsGroupChangePolicy`, context.fsGroupChangePolicy, ['Always', 'OnRootMismatch']),
     ...validateSeccomp(context.seccompProfile, `${path}.seccompProfile`),

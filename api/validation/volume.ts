@@ -7,7 +7,7 @@ import { validateAnnotations } from '../meta/object-meta.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, ProjectedVolumeSource, Volume } from '../types/core-v1.ts';
 import { validateFieldRef, validateResourceFieldRef, volumeFields } from './env.ts';
-import { dnsLabel, each, fileMode, localNonReservedPath, localPath, requiredText } from './field-checks.ts';
+import { dnsLabel, each, fileMode, localNonReservedPath, localPath, pullPolicy, requiredText } from './field-checks.ts';
 import { validateClaimSpec } from './claim-spec.ts';
 import { validateTrustBundle, validatePodCertificate } from './projections.ts';
 import * as sources from './volume-sources.ts';
@@ -166,7 +166,10 @@ const sourceChecks: SourceChecks = {
   projected: validateProjected,
   csi: sources.validateCsi,
   ephemeral: (_, path, volume) => validateClaimTemplate(volume, `${path}.volumeClaimTemplate`),
-  image: (source, path) => requiredText(`${path}.reference`, source.reference),
+  image: (source, path) => [
+    ...requiredText(`${path}.reference`, source.reference),
+    ...pullPolicy(`${path}.pullPolicy`, source.pullPolicy),
+  ],
 };
 
 type SourceCheck = (source: unknown, path: string, volume: Volume) => FieldError[];

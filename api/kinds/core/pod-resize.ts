@@ -87,9 +87,9 @@ export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
   const old = oldPod.spec;
   if (spec === undefined || old === undefined) return [];
   if (oldPod.metadata?.annotations?.[mirrorAnnotation] !== undefined) {
-    return [forbidden('<nil>', 'static pods cannot be resized')];
+    return [forbidden('[]', 'static pods cannot be resized')];
   }
-  if (old.os?.name === 'windows') return [forbidden('<nil>', 'windows pods cannot be resized')];
+  if (old.os?.name === 'windows') return [forbidden('[]', 'windows pods cannot be resized')];
   const errors = validatePod(pod).filter((error) => !error.field.startsWith('metadata.'));
   if ((oldPod.status?.qosClass ?? qosClassOf(oldPod)) !== qosClassOf(pod)) {
     const shown = pod.status?.qosClass ?? '';

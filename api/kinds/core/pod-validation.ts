@@ -8,6 +8,7 @@ import { mayRestartAllContainers, restartsOnExit } from '../../pods/restart-poli
 import type { Container, ContainerStatus, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.ts';
 import { dnsSubdomain, each, forbiddenIf, qualifiedName } from '../../validation/field-checks.ts';
 import {
+  mirrorAnnotation,
   validateAnnotationsAgainstFields,
   validatePodAnnotations,
   validatePodAnnotationsUpdate,
@@ -201,6 +202,9 @@ export function validatePodUpdate(pod: Pod, oldPod: Pod): FieldError[] {
 
 /** `/ephemeralcontainers` can only add containers. */
 export function validateEphemeralContainersUpdate(pod: Pod, oldPod: Pod): FieldError[] {
+  if (oldPod.metadata?.annotations?.[mirrorAnnotation] !== undefined) {
+    return [forbidden('[]', 'static pods do not support ephemeral containers')];
+  }
   const at = 'spec.ephemeralContainers';
   const now = new Map((pod.spec?.ephemeralContainers ?? []).map((c) => [c.name, c]));
   const errors = [
@@ -227,7 +231,7 @@ function validateIps(
   const errors = each(ips, path, (entry, at) => validateIp(entry.ip ?? '', at, before));
   const families = (ips ?? []).map((entry) => ipFamily(entry.ip ?? ''));
   const first = families.indexOf(undefined);
-  if (first >= 0) {
+  if (first >= 0 && families.length > 1) {
     const why = `failed to check for dual stack with error:invalid IP[${first}]: ${ips?.[first]?.ip ?? ''}`;
     errors.push({ type: 'InternalError', field: path, detail: why });
   }
@@ -262,6 +266,8 @@ export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
   const status = pod.status ?? {};
   const old = oldPod.status ?? {};
   const errors = [
+    ...validatePodAnnotationsUpdate(pod.metadata?.annotations, oldPod.metadata?.annotations),
+    ...validatePodAnnotations(pod.metadata?.annotations, pod.spec ?? empty, 'metadata.annotations'),
     ...each(status.conditions, 'status.conditions', (condition, at) =>
       builtInConditions.has(condition.type) ? [] : qualifiedName(`${at}.Type`, condition.type),
     ),

@@ -16,6 +16,7 @@ import {
   protocols,
   qualifiedName,
 } from '../../validation/field-checks.ts';
+import { validateRangesAnnotation, validateTopologyAnnotations } from './service-annotations.ts';
 import { validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
 
 const affinityTimeoutMax = 86_400;
@@ -165,8 +166,10 @@ function validateTraffic(spec: ServiceSpec): FieldError[] {
   ];
 }
 
-function validateSpec(spec: ServiceSpec, old?: ServiceSpec): FieldError[] {
+function validateSettings(service: Service, old?: ServiceSpec): FieldError[] {
+  const spec = specOf(service);
   return [
+    ...validateTopologyAnnotations(service),
     ...validateType(spec),
     ...validatePorts(spec),
     ...validateLabels(spec.selector, 'spec.selector'),
@@ -177,6 +180,7 @@ function validateSpec(spec: ServiceSpec, old?: ServiceSpec): FieldError[] {
       return errors.length > 0 ? errors : validateEndpointIp(ip, at);
     }),
     ...oneOf('spec.type', spec.type, ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']),
+    ...validateRangesAnnotation(service),
     ...validateLoadBalancer(spec, old),
     ...validateTraffic(spec),
   ];
@@ -187,7 +191,7 @@ const specOf = (service: Service): ServiceSpec => service.spec ?? {};
 /** Validates a new Service. The server calls it after allocating the Service's IPs and ports. */
 export const validateService = (service: Service): FieldError[] => [
   ...validateObjectMeta(service.metadata, true, nameIsDnsLabel),
-  ...validateSpec(specOf(service)),
+  ...validateSettings(service),
 ];
 
 export function validateServiceUpdate(service: Service, oldService: Service): FieldError[] {
@@ -201,7 +205,7 @@ export function validateServiceUpdate(service: Service, oldService: Service): Fi
   if (needsHealthCheck(spec) && needsHealthCheck(old) && spec.healthCheckNodePort !== old.healthCheckNodePort) {
     errors.push(forbidden('spec.healthCheckNodePort', 'field is immutable'));
   }
-  return [...errors, ...validateSpec(spec, old)];
+  return [...errors, ...validateSettings(service, old)];
 }
 
 export function validateServiceStatusUpdate(service: Service, old: Service): FieldError[] {

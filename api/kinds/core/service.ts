@@ -3,6 +3,7 @@ import { loadBalancerText } from '../../columns/load-balancer-text.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import type { Service } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
+import { hintsAnnotation, topologyModeAnnotation } from './service-annotations.ts';
 import {
   isExternallyAccessible,
   validateService,
@@ -143,15 +144,11 @@ function serviceDefaults(service: Service): void {
   }
 }
 
-const hintsAnnotation = 'service.kubernetes.io/topology-aware-hints';
-
 function serviceWarnings({ metadata, spec }: Service): string[] {
   if (spec === undefined) return [];
   const warnings: string[] = [];
   if (metadata?.annotations?.[hintsAnnotation] !== undefined) {
-    warnings.push(
-      `annotation ${hintsAnnotation} is deprecated, please use service.kubernetes.io/topology-mode instead`,
-    );
+    warnings.push(`annotation ${hintsAnnotation} is deprecated, please use ${topologyModeAnnotation} instead`);
   }
   const hasExternalIps = (spec.externalIPs?.length ?? 0) > 0;
   const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None';

@@ -1,4 +1,5 @@
 /** Validation shared by ResourceClaims, ResourceClaimTemplates and DeviceClasses. */
+import { compileSelector } from '../../cel/device-selector.ts';
 import { isObject } from '../../../base/json-object.ts';
 import {
   duplicate,
@@ -62,8 +63,10 @@ const className = (path: string, name: string | undefined): FieldError[] =>
 
 function validateSelector({ cel }: DeviceSelector, path: string): FieldError[] {
   if (!cel) return [required(`${path}.cel`)];
-  const long = byteLength(cel.expression ?? '') > expressionBytesMax;
-  return long ? [tooLong(`${path}.cel.expression`, expressionBytesMax)] : [];
+  const at = `${path}.cel.expression`;
+  if (byteLength(cel.expression) > expressionBytesMax) return [tooLong(at, expressionBytesMax)];
+  const compiled = compileSelector(cel.expression);
+  return typeof compiled === 'string' ? [invalid(at, cel.expression, compiled)] : [];
 }
 
 export const validateSelectors = (selectors: DeviceSelector[] | undefined, path: string): FieldError[] =>

@@ -5,6 +5,7 @@
  *
  *     zones a and b with 8 CPUs each, endpoints in zones a, a, a, b  →  hints for a, a, b, b
  */
+import { hintsAnnotation, topologyModeAnnotation } from '../../../api/kinds/core/service-annotations.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Node, Service } from '../../../api/types/core-v1.ts';
@@ -16,8 +17,6 @@ import type { Endpoint } from '../../../api/types/discovery-v1.ts';
 export type ZoneShares = ReadonlyMap<string, number> | undefined;
 
 export const zoneLabel = 'topology.kubernetes.io/zone';
-const olderAnnotation = 'service.kubernetes.io/topology-aware-hints';
-const annotation = 'service.kubernetes.io/topology-mode';
 const excludedLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
 /** The fraction by which one endpoint's traffic may exceed the average of all endpoints. */
 const overloadMax = 0.2;
@@ -25,7 +24,7 @@ const overloadMax = 0.2;
 const deficitMin = 0.5;
 
 export function isSpread({ metadata }: Service): boolean {
-  const { [olderAnnotation]: older, [annotation]: mode } = metadata?.annotations ?? {};
+  const { [hintsAnnotation]: older, [topologyModeAnnotation]: mode } = metadata?.annotations ?? {};
   return ['Auto', 'auto'].includes(older ?? mode ?? '');
 }
 

@@ -50,6 +50,8 @@ export const coreGroup: KindGroup = {
       'service: unknown traffic policy': { 'spec.type': 'NodePort', 'spec.externalTrafficPolicy': 'X', 'spec.internalTrafficPolicy': 'X' },
       'service: healthCheckNodePort on ClusterIP': { 'spec.healthCheckNodePort': 31_000 },
       'service: load balancer fields on ClusterIP': { 'spec.loadBalancerClass': 'x.io/a', 'spec.allocateLoadBalancerNodePorts': true, 'spec.loadBalancerSourceRanges': ['10.0.0.0/8'] },
+      'service: bad source ranges in an annotation': { 'metadata.annotations': { 'service.beta.kubernetes.io/load-balancer-source-ranges': '10.1.0.0/16, x' } },
+      'service: two topology modes': { 'metadata.annotations': { 'service.kubernetes.io/topology-mode': 'Auto', 'service.kubernetes.io/topology-aware-hints': 'off' } },
       'service: bad source ranges and class': { 'spec.type': 'LoadBalancer', 'spec.loadBalancerSourceRanges': ['x'], 'spec.loadBalancerClass': 'a b' },
       'service: no node ports': { 'spec.type': 'LoadBalancer', 'spec.allocateLoadBalancerNodePorts': false },
       'service: external name missing': { 'spec.type': 'ExternalName', 'spec.ports': undefined },

@@ -51,6 +51,12 @@ const claimCases = [
     'claim with a negative count': { [`${request}.exactly.count`]: -1 },
     'claim in an unknown mode': { [`${request}.exactly.allocationMode`]: 'Some' },
     'claim with an empty selector': { [`${request}.exactly.selectors`]: [{}] },
+    'claim with a misspelt selector': {
+      [`${request}.exactly.selectors`]: [{ cel: { expression: 'device.drive == "d.io"' } }],
+    },
+    'claim with a selector that is no condition': {
+      [`${request}.exactly.selectors`]: [{ cel: { expression: 'device.driver' } }],
+    },
     'claim with a selector': { [`${request}.exactly.selectors`]: [{ cel: { expression: 'device.driver == "d.io"' } }] },
     'claim with tolerations': {
       [`${request}.exactly.tolerations`]: [

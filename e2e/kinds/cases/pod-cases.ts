@@ -49,6 +49,8 @@ const full = {
 }; // prettier-ignore
 
 const volume = (source: object): Changes => ({ 'spec.volumes': [{ name: 'v', ...source }] });
+const fromFile = { name: 'A', valueFrom: { fileKeyRef: { volumeName: 'v', path: 'p', key: 'A' } } };
+const sysctls = ['net/core/somaxconn', 'kernel.sem', 'vm.swappiness'].map((name) => ({ name, value: '1' }));
 const bad: Readonly<Record<string, Changes>> = {
   'no containers': { 'spec.containers': [] },
   'no spec': { spec: undefined },
@@ -99,6 +101,14 @@ const bad: Readonly<Record<string, Changes>> = {
   'readiness probe with a grace period': { [`${c}.readinessProbe`]: { exec: { command: ['a'] }, terminationGracePeriodSeconds: 1 } },
   'hook without a handler': { [`${c}.lifecycle`]: { postStart: {} } },
   'hook sleeps too long': { [`${c}.lifecycle`]: { preStop: { sleep: { seconds: 99 } } } },
+  'part of a huge page': { [`${c}.resources`]: { limits: { cpu: '1', 'hugepages-2Mi': '5Mi' } } },
+  'huge pages without a size': { [`${c}.resources`]: { limits: { cpu: '1', 'hugepages-big': '4Mi' } } },
+  'variable from a file of no volume': { [`${c}.env`]: [fromFile] },
+  'variable from a file of a Secret': { [`${c}.env`]: [fromFile], ...volume({ secret: { secretName: 's' } }) },
+  'image volume with an unknown policy': volume({ image: { reference: 'i', pullPolicy: 'always' } }),
+  'init container that a resize restarts': { 'spec.initContainers': [{ name: 'i', image: 'i', resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] }] },
+  'sysctls with the host network': { 'spec.hostNetwork': true, 'spec.securityContext': { sysctls } },
+  'sysctls with the host IPC': { 'spec.hostIPC': true, 'spec.securityContext': { sysctls } },
   'stop signal without OS': { [`${c}.lifecycle`]: { stopSignal: 'SIGTERM' } },
   'stop signal': { [`${c}.lifecycle`]: { stopSignal: 'SIGTERM' }, 'spec.os': { name: 'linux' } },
   'stop signal unknown': { [`${c}.lifecycle`]: { stopSignal: 'SIGX' }, 'spec.os': { name: 'linux' } },
@@ -291,6 +301,7 @@ export const podGroup: KindGroup = {
         'status.conditions': [{ type: 'Ready', status: 'True' }],
       },
       'status bad addresses': { 'status.podIPs': [{ ip: 'x' }, { ip: '10.1.1.1' }, { ip: '10.1.1.2' }] },
+      'status adds the mirror annotation': { 'metadata.annotations': { 'kubernetes.io/config.mirror': 'm' } },
       'status bad condition': { 'status.conditions': [{ type: 'a b', status: 'True' }] },
       'status changes the QoS class': { 'status.qosClass': 'Guaranteed' },
       'status with a bad nominated node': { 'status.nominatedNodeName': 'A b' },

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sysctlNamespace } from '../../../api/pods/sysctl-namespace.ts';
 import { ownIds } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
@@ -13,15 +14,11 @@ const flags: Readonly<Record<PodNamespace, string>> = { network: '--net', ipc: '
 /** The file system type that statfs(2) reports for namespace files. */
 const namespaceFileSystem = 0x6e736673;
 
-/** Namespaced sysctls, which affect only the pod. */
-const ofNetwork = /^net\./;
-const ofIpc = /^(kernel\.(shm(all|max|mni|_rmid_forced)|msg(max|mnb|mni)|sem)|fs\.mqueue\..+)$/;
-
 /** Throws if a sysctl would affect the host, and not only the pod. */
 export function checkSysctls(names: readonly string[], own: readonly PodNamespace[]): void {
   for (const name of names) {
     if (!/^[\w./-]+$/.test(name) || /[./]{2}/.test(name)) throw new Error(`invalid sysctl "${name}"`);
-    const namespace = ofNetwork.test(name) ? 'network' : ofIpc.test(name) ? 'ipc' : undefined;
+    const namespace = sysctlNamespace(name);
     if (namespace === undefined) throw new Error(`sysctl "${name}" is not namespaced, so a pod cannot set it`);
     if (!own.includes(namespace)) throw new Error(`sysctl "${name}" is not allowed with the host's ${namespace}`);
   }
