@@ -16,6 +16,18 @@ export function positions(list: readonly unknown[], mergeKey: string): Map<unkno
 }
 
 /**
+ * Returns `live` without the items that a merge deleted, and with one new item appended for each of them.
+ * kube-apiserver merges in place, so it takes this for the live order when it applies `$setElementOrder`.
+ */
+export function refilled(live: readonly unknown[], merged: readonly unknown[], mergeKey: string): unknown[] {
+  const before = positions(live, mergeKey);
+  const after = positions(merged, mergeKey);
+  const kept = live.filter((item) => after.has(identity(item, mergeKey)));
+  const added = merged.filter((item) => !before.has(identity(item, mergeKey)));
+  return [...kept, ...added].slice(0, live.length);
+}
+
+/**
  * Sorts `merged`. Items that occur in `order` follow that list's order, and the other items follow the order of `live`.
  * The two sequences are interleaved so that they keep the relative order of `live` where possible.
  */

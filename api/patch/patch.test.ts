@@ -276,3 +276,15 @@ void t.test('fieldValidation covers the duplicate and unknown fields of the patc
   t.ok(strictErrors.every(({ length }) => length < 2000));
   t.end();
 });
+
+void t.test('a list item that replaces a deleted one comes after the items that others added', (t) => {
+  const named = (...names: string[]): Json[] => names.map((name) => ({ name }));
+  const live = { spec: { initContainers: named('injected', 'old') } };
+  const patched = (...deletions: Json[]): unknown => {
+    const spec = { '$setElementOrder/initContainers': named('new'), initContainers: [...named('new'), ...deletions] };
+    return applyStrategicPatch(live, { spec }, pod)['spec'];
+  };
+  t.strictSame(patched({ name: 'old', $patch: 'delete' }), { initContainers: named('injected', 'new') });
+  t.strictSame(patched(), { initContainers: named('new', 'injected', 'old') });
+  t.end();
+});

@@ -13,7 +13,7 @@ import { clone, getOwn, setOwn } from '../meta/clone.ts';
 import { newBadRequest, newUnprocessablePatch, StatusError } from '../meta/status.ts';
 import { structOf } from '../schema/schema.ts';
 import type { SchemaField, TypeNode } from '../schema/schema.ts';
-import { deleteValues, orderLike, orderMerged, positions, uniqueValues } from './list-order.ts';
+import { deleteValues, orderLike, orderMerged, positions, refilled, uniqueValues } from './list-order.ts';
 import { goPlain } from '../meta/go-text.ts';
 
 type Json = Record<string, unknown>;
@@ -145,7 +145,7 @@ function applyElementOrders(original: Json, patch: Json, node: TypeNode | undefi
     else if (live === undefined) merged = withoutDirectives(patched) as unknown[];
     else merged = rule.merges ? mergeList([...live], patched, rule, false) : patched;
     checkMergeKeys(rule.mergeKey, merged, order);
-    setOwn(original, key, orderMerged(merged, order, live ?? [], rule.mergeKey));
+    setOwn(original, key, orderMerged(merged, order, refilled(live ?? [], merged, rule.mergeKey), rule.mergeKey));
     delete patch[key];
   }
 }
