@@ -21,10 +21,13 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
     ['10.0.0.0', '10.0.0.0/33'],
   ],
   mac: [['01:23:45:67:89:ab', '0123.4567.89ab'], ['01:23:45']],
-  email: [['a@b.c'], ['a', '@b']],
+  email: [
+    ['a@b.c', '"on call"@b.c'],
+    ['a', '@b'],
+  ],
   hostname: [
-    ['example.com', 'a'],
-    ['-a', 'a..b'],
+    ['example.com', 'a', 'db1', '1.example.рф'],
+    ['-a', 'a..b', '10.0.0.1', 'a.b', 'a.b2'],
   ],
   uri: [
     ['http://a/b', '/a', 'http://a/b c', 'http://a?q=100% b', 'mailto:a b'],

@@ -12,7 +12,9 @@ const anyQuad = `${hex}{4}`;
 
 function isHostname(text: string): boolean {
   const label = /^[a-z0-9\p{S}\p{L}](?:[a-z0-9\p{S}\p{L}-]{0,61}[a-z0-9\p{S}\p{L}])?$/iu;
-  return text.length <= 255 && text.split('.').every((part) => label.test(part));
+  if (text.length > 255 || !text.split('.').every((part) => label.test(part))) return false;
+  // a top-level domain consists of letters, so an IP address is not a hostname
+  return !text.includes('.') || /\.\p{L}{2,}$/u.test(text);
 }
 
 function isDateTime(text: string): boolean {
@@ -71,7 +73,7 @@ const label = '[a-z0-9](?:[-a-z0-9]*[a-z0-9])?';
 const checks: Readonly<Record<string, (text: string) => boolean>> = {
   bsonobjectid: whole(/^[0-9a-f]{24}$/i),
   uri: isRequestUri,
-  email: whole(/^(?:[^<>]*<)?[^\s@<>(),;:]+@[^\s@<>(),;:]+>?$/),
+  email: whole(/^(?:[^<>]*<)?(?:"[^"]+"|[^\s@<>(),;:]+)@[^\s@<>(),;:]+>?$/),
   hostname: isHostname,
   ipv4: (text) => parseIp(text) !== undefined && text.includes('.'),
   ipv6: (text) => parseIp(text) !== undefined && text.includes(':'),
