@@ -33,7 +33,8 @@ const programs = ['kube-proxy', 'coredns'] as const;
 /** Returns why such a cluster cannot start here, or undefined. */
 export function containerdClusterMissing(): string | undefined {
   const missing = programs.filter((name) => findPeer(name) === undefined);
-  const why = missing.length > 0 ? `missing programs: ${missing.join(', ')} (npm run peers -- conformance)` : undefined;
+  const why =
+    missing.length > 0 ? `missing programs: ${missing.join(', ')} (npm run peers -- debian conformance)` : undefined;
   return containerdMissing() ?? why;
 }
 

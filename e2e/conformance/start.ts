@@ -149,7 +149,7 @@ function clusterMissing(): string | undefined {
     ...(flags.hydrophone ? hydrophonePrograms : []).filter((name) => findPeer(name) === undefined),
     ...(addons.length > 0 ? addonPrograms : []).filter((name) => findPeer(name) === undefined),
   ];
-  if (missing.length > 0) return `missing programs: ${missing.join(', ')} (npm run peers -- conformance)`;
+  if (missing.length > 0) return `missing programs: ${missing.join(', ')} (npm run peers -- debian conformance)`;
   return onContainerd ? containerdClusterMissing() : undefined;
 }
 
