@@ -56,7 +56,8 @@ export function resourceValue(
   const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const container = selector.containerName ? all.find(({ name }) => name === selector.containerName) : self;
   const match = /^(requests|limits)\.(.+)$/.exec(selector.resource);
-  if (!container || !match) throw new Error(`unsupported container resource: ${selector.resource}`);
+  if (!container) throw new Error(`container ${selector.containerName} not found`);
+  if (!match) throw new Error(`unsupported container resource: ${selector.resource}`);
   const [, kind, name = ''] = match;
   const resources = container.resources ?? {};
   const limits = [resources.limits, pod.spec?.resources?.limits, node.allocatable].map((list) => list?.[name] ?? '0');
