@@ -17,7 +17,7 @@ import {
   kubernetesSlices,
   type ServerAddress,
 } from './kubernetes-service.ts';
-import { PeriodicTask } from './periodic-task.ts';
+import { PeriodicTask } from '../../base/time/periodic-task.ts';
 
 const leaseSeconds = 15;
 const periodMs = 5_000;
@@ -61,13 +61,8 @@ export class ServerPresence {
 
   constructor(options: PresenceOptions) {
     this.#options = options;
-    this.#task = new PeriodicTask({
-      periodMs,
-      clock: systemClock,
-      round: () => this.#round(),
-      onError: (error) =>
-        options.log.warn({ err: error }, 'could not renew the etcd lease of this API server; trying again'),
-    });
+    const what = 'renew the etcd lease of this API server';
+    this.#task = new PeriodicTask({ periodMs, clock: systemClock, log: options.log, what }, () => this.#round());
   }
 
   /** Announces this server at once, then periodically. Throws if the first attempt fails, so the caller can retry. */

@@ -6,7 +6,7 @@ import type { Lease } from '../../api/types/coordination-v1.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import { identityLease, isAbandoned } from './identity-lease.ts';
 import { withReport, type StorageReport } from './storage-reports.ts';
-import { PeriodicTask } from '../bootstrap/periodic-task.ts';
+import { PeriodicTask } from '../../base/time/periodic-task.ts';
 
 const periodMs = 10 * 60_000;
 const group = 'internal.apiserver.k8s.io';
@@ -31,12 +31,8 @@ export class StorageReporter {
 
   constructor(options: StorageReporterOptions) {
     this.#options = options;
-    this.#task = new PeriodicTask({
-      periodMs,
-      clock: options.clock,
-      round: () => this.#round(),
-      onError: (error) => options.log.warn({ err: error }, 'could not report the storage versions'),
-    });
+    const what = 'report the storage versions';
+    this.#task = new PeriodicTask({ periodMs, clock: options.clock, log: options.log, what }, () => this.#round());
   }
 
   /** Resolves after the first reports are written. Rewrites them periodically, because a client may delete them. */

@@ -17,8 +17,7 @@ import { NodeShutdown } from '../shutdown/node-shutdown.ts';
 import type { NodeShutdownOptions } from '../shutdown/node-shutdown.ts';
 import { ImageGarbage } from './image-garbage.ts';
 import { LogRotation } from './log-rotation.ts';
-import { repeat } from './repeat.ts';
-import type { Repeated } from './repeat.ts';
+import { PeriodicTask } from '../../../base/time/periodic-task.ts';
 
 /** Removes the containers of ended pods. Their logs stay. */
 async function removeEndedContainers(cri: Pick<CriClient, 'call'>, ended: readonly Pod[]): Promise<void> {
@@ -56,7 +55,7 @@ export class Housekeeping {
   readonly #images: ImageGarbage;
   readonly #shutdown: NodeShutdown;
   #watch: ShutdownWatch | undefined;
-  #rounds: readonly Repeated[] = [];
+  #rounds: readonly PeriodicTask[] = [];
 
   /** Throws a ConfigurationError for invalid settings. */
   constructor(options: HousekeepingOptions) {
@@ -94,8 +93,8 @@ export class Housekeeping {
     const logs = new LogRotation(this.#options);
     this.#options.history.start();
     if (this.#shutdown.isEnabled) this.#watch = watchShutdown(this.#shutdown, log);
-    const every = (periodMs: number, what: string, action: () => Promise<void>): Repeated =>
-      repeat({ clock, log, periodMs, what }, action);
+    const every = (periodMs: number, what: string, action: () => Promise<void>): PeriodicTask =>
+      new PeriodicTask({ clock, log, periodMs, what }, action).schedule();
     this.#rounds = [
       every(settings.containerLogMonitorInterval, 'rotate the logs of containers', () => logs.rotateAll()),
       every(imagesPeriodMs, 'remove unused images', () => this.#images.collect()),

@@ -6,8 +6,7 @@ import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../cli
 import { pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeClient, Lister } from '../../../client/types.ts';
-import { repeat } from '../housekeeping/repeat.ts';
-import type { Repeated } from '../housekeeping/repeat.ts';
+import { PeriodicTask } from '../../../base/time/periodic-task.ts';
 import { readManifests } from './manifest-files.ts';
 import type { ReadManifests } from './manifest-files.ts';
 
@@ -51,7 +50,7 @@ export class StaticPods {
   #files: ReadonlyMap<string, string> = new Map();
   /** the uids of mirror pods that this kubelet has seen in a phase other than Succeeded or Failed */
   readonly #ownMirrors = new Set<string>();
-  #rounds: Repeated | undefined;
+  #rounds: PeriodicTask | undefined;
   #isRecheckPending = false;
 
   constructor(options: StaticPodsOptions) {
@@ -67,7 +66,7 @@ export class StaticPods {
     // without a manifest path there is nothing to poll.
     // Leftover mirror pods are still removed, because their events trigger a sync
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
-    this.#rounds = repeat(options, () => this.#sync());
+    this.#rounds = new PeriodicTask(options, () => this.#sync()).schedule();
     if (this.#isRecheckPending) void this.#rounds.now();
   }
 

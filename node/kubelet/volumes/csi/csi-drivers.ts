@@ -9,8 +9,7 @@ import type { Log } from '../../../../base/log.ts';
 import { ifFound, messageOf } from '../../../../client/api-errors.ts';
 import { csiNodes, nodes } from '../../../../client/resources.ts';
 import type { KubeClient } from '../../../../client/types.ts';
-import { repeat } from '../../housekeeping/repeat.ts';
-import type { Repeated } from '../../housekeeping/repeat.ts';
+import { PeriodicTask } from '../../../../base/time/periodic-task.ts';
 import { csiCall } from './csi-call.ts';
 import type { NodeInfo } from './csi-proto.ts';
 
@@ -72,7 +71,7 @@ export class CsiDrivers {
   readonly #folder: string;
   /** the drivers by the paths of their registration sockets, the newest last */
   readonly #drivers = new Map<string, Driver>();
-  #rounds: Repeated | undefined;
+  #rounds: PeriodicTask | undefined;
   #watchers: FSWatcher[] = [];
   /** true if the Node or CSINode may still list a removed driver; undefined until the kubelet knows its Node */
   #isUnpublished: boolean | undefined;
@@ -92,7 +91,7 @@ export class CsiDrivers {
     const { clock, log } = this.#options;
     await mkdir(this.#folder, { recursive: true });
     const options = { clock, log, periodMs: scanPeriodMs, what: 'register CSI drivers' };
-    const rounds = repeat(options, () => this.#scan());
+    const rounds = new PeriodicTask(options, () => this.#scan()).schedule();
     this.#rounds = rounds;
     void rounds.now();
   }
