@@ -2,7 +2,7 @@
 import { duplicate, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { isInRange } from '../meta/names.ts';
-import { sysctlNamespace } from '../pods/sysctl-namespace.ts';
+import { sysctlNamespace } from '../../base/system/sysctl-namespace.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../types/core-v1.ts';
 import { validateWindowsOptions } from './windows.ts';
 import { each, localPath, oneOfIfSet } from './field-checks.ts';

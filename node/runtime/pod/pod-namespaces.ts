@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sysctlNamespace } from '../../../api/pods/sysctl-namespace.ts';
+import { sysctlNamespace } from '../../../base/system/sysctl-namespace.ts';
 import { ownIds } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
