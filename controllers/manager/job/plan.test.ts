@@ -299,3 +299,14 @@ void t.test('jobPod sets the failure count, and puts the completion index wherev
   });
   test.end();
 });
+
+void t.test('a lower parallelism deletes the pod that has worked for the shortest time', async (test) => {
+  const pods = [500, 300, 400].map((seconds, index) => ({
+    ...pod(`p${index}`, { index }),
+    status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: ago(seconds) }] },
+  }));
+  for (const completionMode of ['NonIndexed', 'Indexed'] as const) {
+    const plan = planPods(view(job({ completionMode, completions: 3, parallelism: 2 }), pods));
+    test.strictSame(plan, { action: 'delete', pods: [pods[1]] }, completionMode);
+  }
+});

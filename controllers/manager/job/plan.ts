@@ -3,7 +3,7 @@ import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
-import { podsToDelete } from '../replicaset/ranking.ts';
+import { leastAdvancedPods } from '../replicaset/ranking.ts';
 import { backoffRemainingMs, finishedMs } from './backoff.ts';
 import { judgeFailure, metSuccessRule } from './policies.ts';
 import {
@@ -123,15 +123,15 @@ function wantedActive({ job, active, succeeded }: JobView): number {
  * Chooses at least `count` pods to delete, preferring those with the least progress. In an Indexed Job, these include
  * all pods without a valid index, and all but one of the pods that share an index.
  */
-function surplusPods({ job, active, nowMs }: JobView, count: number): Pod[] {
-  if (!isIndexed(job)) return count === 0 ? [] : podsToDelete(active, [], count, nowMs);
+function surplusPods({ job, active }: JobView, count: number): Pod[] {
+  if (!isIndexed(job)) return count === 0 ? [] : leastAdvancedPods(active, count);
   const byIndex = grouped(active, (pod) => indexOf(job, pod));
   const surplus = [...byIndex].flatMap(([index, pods]) =>
-    index === undefined ? pods : podsToDelete(pods, [], pods.length - 1, nowMs),
+    index === undefined ? pods : leastAdvancedPods(pods, pods.length - 1),
   );
   if (surplus.length >= count) return surplus;
   const others = active.filter((pod) => !surplus.includes(pod));
-  return [...surplus, ...podsToDelete(others, [], count - surplus.length, nowMs)];
+  return [...surplus, ...leastAdvancedPods(others, count - surplus.length)];
 }
 
 function planCreation(view: JobView, count: number): PodsPlan {

@@ -6,13 +6,8 @@ import { readySinceMs } from '../pod-state.ts';
 const phaseRank = lookupTable<number>({ Pending: 0, Unknown: 1, Running: 2 });
 const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
 
-interface Ranked {
-  readonly pod: Pod;
-  /** the number of related active pods on the same node; pods that share a node are deleted first */
-  readonly neighbours: number;
-}
-
-type Comparison = (a: Ranked, b: Ranked, nowMs: number) => number;
+/** A negative result means that `a` is deleted first. */
+type Comparison = (a: Pod, b: Pod) => number;
 
 const restartsOf = (pod: Pod): number =>
   Math.max(0, ...(pod.status?.containerStatuses ?? []).map((c) => c.restartCount));
@@ -31,41 +26,41 @@ const createdMs = (pod: Pod): number | undefined => {
 };
 
 /**
- * Sorts younger pods first. Ages that round down to the same power of two count as equal; then the uid decides, so that
- * deletions are spread over pods of similar age.
+ * Sorts pods without a time first, and then by the rank of their times. Between different times of the same rank, the
+ * uid decides.
  */
-function youngerFirst(a: number | undefined, b: number | undefined, podA: Pod, podB: Pod, nowMs: number): number {
-  if (a === b) return 0;
-  if (a === undefined || b === undefined) return a === undefined ? -1 : 1;
-  const rank = (ms: number): number => (nowMs - ms > 0 ? Math.floor(Math.log2((nowMs - ms) * 1e6)) : -1);
-  const difference = rank(a) - rank(b);
-  if (difference !== 0) return difference;
-  return (podA.metadata?.uid ?? '') < (podB.metadata?.uid ?? '') ? -1 : 1;
+const byTime =
+  (timeOf: (pod: Pod) => number | undefined, rank: (ms: number) => number): Comparison =>
+  (a, b) => {
+    const aMs = timeOf(a);
+    const bMs = timeOf(b);
+    if (aMs === bMs) return 0;
+    if (aMs === undefined || bMs === undefined) return aMs === undefined ? -1 : 1;
+    return rank(aMs) - rank(bMs) || ((a.metadata?.uid ?? '') < (b.metadata?.uid ?? '') ? -1 : 1);
+  };
+
+/** Sorts unscheduled pods first, then by phase, then unready pods first. */
+const byState: Comparison = (a, b) =>
+  Number(Boolean(a.spec?.nodeName)) - Number(Boolean(b.spec?.nodeName)) ||
+  (phaseRank[a.status?.phase ?? ''] ?? 0) - (phaseRank[b.status?.phase ?? ''] ?? 0) ||
+  Number(isReady(a)) - Number(isReady(b));
+
+/** Prefers the pod that became ready later, then the one with more restarts, then the younger one. */
+function byHistory(rank: (ms: number) => number): Comparison {
+  const byReadiness = byTime(readySinceMs, rank);
+  const byCreation = byTime(createdMs, rank);
+  return (a, b) =>
+    byReadiness(a, b) ||
+    restartsOf(b) - restartsOf(a) ||
+    sidecarRestartsOf(b) - sidecarRestartsOf(a) ||
+    byCreation(a, b);
 }
 
-/**
- * Kubernetes' ActivePodsWithRanks. The first result that is not 0 decides; negative means that `a` is deleted first.
- */
-const comparisons: readonly Comparison[] = [
-  // not assigned to a node
-  (a, b) => Number(Boolean(a.pod.spec?.nodeName)) - Number(Boolean(b.pod.spec?.nodeName)),
-  // pending, then unknown, then running
-  (a, b) => (phaseRank[a.pod.status?.phase ?? ''] ?? 0) - (phaseRank[b.pod.status?.phase ?? ''] ?? 0),
-  // not ready
-  (a, b) => Number(isReady(a.pod)) - Number(isReady(b.pod)),
-  // lower deletion cost
-  (a, b) => deletionCost(a.pod) - deletionCost(b.pod),
-  // more related pods on the same node
-  (a, b) => b.neighbours - a.neighbours,
-  // ready for less time
-  (a, b, nowMs) =>
-    isReady(a.pod) && isReady(b.pod) ? youngerFirst(readySinceMs(a.pod), readySinceMs(b.pod), a.pod, b.pod, nowMs) : 0,
-  // more restarts
-  (a, b) => restartsOf(b.pod) - restartsOf(a.pod),
-  (a, b) => sidecarRestartsOf(b.pod) - sidecarRestartsOf(a.pod),
-  // younger
-  (a, b, nowMs) => youngerFirst(createdMs(a.pod), createdMs(b.pod), a.pod, b.pod, nowMs),
-];
+/** Chooses the `count` pods of a Job whose deletion loses the least work. */
+export function leastAdvancedPods(active: readonly Pod[], count: number): Pod[] {
+  const byExactHistory = byHistory((ms) => -ms);
+  return active.toSorted((a, b) => byState(a, b) || byExactHistory(a, b)).slice(0, count);
+}
 
 /**
  * Chooses `count` pods to delete. `related` holds the active pods of all ReplicaSets that share this ReplicaSet's
@@ -78,13 +73,10 @@ export function podsToDelete(active: readonly Pod[], related: readonly Pod[], co
     const node = pod.spec?.nodeName;
     if (node) perNode.set(node, (perNode.get(node) ?? 0) + 1);
   }
-  const ranked: Ranked[] = active.map((pod) => ({ pod, neighbours: perNode.get(pod.spec?.nodeName ?? '') ?? 0 }));
-  ranked.sort((a, b) => {
-    for (const compare of comparisons) {
-      const order = compare(a, b, nowMs);
-      if (order !== 0) return order;
-    }
-    return 0;
-  });
-  return ranked.slice(0, count).map(({ pod }) => pod);
+  const neighbours = ({ spec }: Pod): number => perNode.get(spec?.nodeName ?? '') ?? 0;
+  // Ages that round down to the same power of two share a rank, so that deletions are spread over pods of similar age.
+  const byRoughHistory = byHistory((ms) => (nowMs > ms ? Math.floor(Math.log2((nowMs - ms) * 1e6)) : -1));
+  const compare: Comparison = (a, b) =>
+    byState(a, b) || deletionCost(a) - deletionCost(b) || neighbours(b) - neighbours(a) || byRoughHistory(a, b);
+  return active.toSorted(compare).slice(0, count);
 }
