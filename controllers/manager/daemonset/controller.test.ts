@@ -54,3 +54,17 @@ void t.test('adding a {} field creates a revision, unless an older Kuorum synced
   await eventually('synced', () => status()?.observedGeneration === 3 && status()?.numberReady === 0);
   test.equal(list(controllerRevisions).length, 2);
 });
+
+void t.test('a DaemonSet that is being deleted gets no new revision or pod', async (test) => {
+  const { create, list } = await startCluster(test, { controllers: ['daemonset-controller'], leaderElect: false });
+  const spec = { selector: { matchLabels: { app: 'web' } }, template: template('web:1') };
+  const deleted = { deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: ['foregroundDeletion'] };
+  create(nodes, { metadata: { name: 'n1' } });
+  create(daemonSets, { metadata: { name: 'deleted', ...deleted }, spec });
+  create(daemonSets, { metadata: { name: 'live' }, spec });
+  await eventually('the live set has its pod', () => list(pods).length > 0);
+  const owners = [...list(controllerRevisions), ...list(pods)].map(
+    ({ metadata }) => metadata?.ownerReferences?.[0]?.name,
+  );
+  test.strictSame(owners, ['live', 'live']);
+});

@@ -82,6 +82,8 @@ class Daemons {
   }
 
   async sync(set: DaemonSet, key: string, correct: CorrectTime): Promise<Requeue> {
+    // The garbage collector removes the pods and revisions of a deleted set, so do not recreate them.
+    if (set.metadata?.deletionTimestamp) return undefined;
     if (this.#written.isStale(set)) return undefined;
     const mayManage = this.owned.mayManage(key);
     const pods = await this.owned.claim(set);

@@ -79,6 +79,11 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ['an unready old pod is deleted at once', view('ax bo cox'), '-cox'],
     ['maxUnavailable allows several at once', view('ao bo co', three, rolling({ maxUnavailable: '50%' })), '-ao -bo'],
     ['OnDelete replaces no pods', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
+    [
+      'OnDelete ignores maxSurge',
+      view('aod b c', three, { updateStrategy: { ...surge.updateStrategy, type: 'OnDelete' } }),
+      '',
+    ],
     ['surge: the new pod is created first', view('ao bo co', three, surge), '+a'],
     ['surge: waits until the new pod is ready', view('ao ax bo co', three, surge), ''],
     ['surge: an unready old pod stays until the new one exists', view('aox b c', three, surge), '+a'],
@@ -122,6 +127,18 @@ void t.test('daemonSetStatus counts nodes', (test) => {
     numberUnavailable: 1,
   });
   test.end();
+});
+
+void t.test('daemonSetStatus judges a node by its oldest scheduled pod', async (test) => {
+  const cases: [string, string, number, number][] = [
+    ['the old pod of a surge still terminates', 'aod a', 0, 1],
+    ['the old pod is unready', 'aox a', 0, 0],
+    ['the old pod has stopped', 'aodf a', 1, 1],
+    ['the old pod was never scheduled', 'aopx a', 1, 1],
+    ['a failed pod has the current template', 'af', 1, 0],
+  ];
+  for (const [name, pods, updatedNumberScheduled, numberReady] of cases)
+    test.hasStrict(daemonSetStatus(view(pods), 0), { updatedNumberScheduled, numberReady }, name);
 });
 
 void t.test('daemonPod makes a pod that is pinned to one node and tolerates node condition taints', (test) => {

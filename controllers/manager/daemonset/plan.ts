@@ -70,15 +70,16 @@ const isUpIn =
     pod !== undefined && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs, correct);
 
 function limitsOf({ set }: DaemonView, desired: number): { maxSurge: number; maxUnavailable: number } {
-  const { maxSurge = 0, maxUnavailable = 1 } = set.spec?.updateStrategy?.rollingUpdate ?? {};
-  const surge = resolveIntOrPercent(maxSurge, desired, true);
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  const { maxSurge = 0, maxUnavailable = 1 } = rollingUpdate ?? {};
+  // A set that was switched to OnDelete may still have its `rollingUpdate`.
+  const surge = type === 'OnDelete' ? 0 : resolveIntOrPercent(maxSurge, desired, true);
   const unavailable = resolveIntOrPercent(maxUnavailable, desired, true);
   return { maxSurge: surge, maxUnavailable: surge === 0 ? Math.max(1, unavailable) : unavailable };
 }
 
 /** Plans one pod per node. An update with `maxSurge` keeps a ready old pod until the new one is available. */
 export function planDaemons(view: DaemonView): DaemonPlan {
-  if (view.set.metadata?.deletionTimestamp) return { create: [], delete: [] };
   const perNode = podsByNode(view);
   const desired = perNode.filter(({ mayRun }) => mayRun).length;
   const limits = limitsOf(view, desired);
@@ -156,15 +157,16 @@ function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number
 export function daemonSetStatus(view: DaemonView, collisionCount: number): DaemonSetStatus {
   const perNode = podsByNode(view);
   const wanted = perNode.filter(({ mayRun }) => mayRun);
-  const scheduled = wanted.filter(({ pods }) => pods.length > 0);
-  const count = (holds: (pod: Pod) => boolean): number => scheduled.filter(({ pods }) => pods.some(holds)).length;
+  // The oldest pod represents its node, so a rollout with `maxSurge` is complete only when the old pods have stopped.
+  const scheduled = wanted.flatMap(({ pods }) => pods.find(({ spec }) => spec?.nodeName) ?? pods.slice(0, 1));
+  const count = (holds: (pod: Pod) => boolean): number => scheduled.filter(holds).length;
   const numberAvailable = count(isUpIn(view));
   return {
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: scheduled.length,
     numberMisscheduled: perNode.filter(({ mayRun, pods }) => !mayRun && pods.length > 0).length,
     numberReady: count(isReady),
-    updatedNumberScheduled: scheduled.filter(({ old, current }) => old.length === 0 && current.length > 0).length,
+    updatedNumberScheduled: count(({ metadata }) => metadata?.labels?.[revisionLabel] === view.hash),
     numberAvailable,
     numberUnavailable: wanted.length - numberAvailable,
     observedGeneration: view.set.metadata?.generation,
