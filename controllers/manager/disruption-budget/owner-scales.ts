@@ -12,7 +12,7 @@ import { ServedKinds } from '../horizontal-pod-autoscaling/served-kinds.ts';
 type Scaled = KubeObject & { readonly spec?: { readonly replicas?: number } };
 
 export interface OwnerScale {
-  /** the uid of the topmost scalable owner, such as a Deployment rather than its ReplicaSet */
+  /** the uid of the pod's owner, or of the Deployment if that owner is one of its ReplicaSets */
   readonly uid: string;
   readonly replicas: number;
 }
@@ -60,7 +60,8 @@ export class OwnerScales {
     const owner = this.#informerOf(reference)?.lister.get(reference.name, namespace);
     if (owner?.metadata?.uid !== reference.uid) return undefined;
     const above = controllerOf(owner);
-    if (above && this.#informerOf(above)) return this.#cachedScale(above, namespace);
+    if (reference.kind === 'ReplicaSet' && above?.kind === 'Deployment' && this.#informerOf(above))
+      return this.#cachedScale(above, namespace);
     return { uid: reference.uid, replicas: owner.spec?.replicas ?? 1 };
   }
 
