@@ -59,6 +59,32 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('side', exited), found('c', running)]),
     ['start side/1'],
   ],
+  [
+    'a sidecar that ended does not hold up later init containers',
+    { initContainers: [side, ...inits.initContainers] },
+    observed([found('side', exited), found('i1', exited)]),
+    ['start side/1', 'start i2/0'],
+  ],
+  [
+    'a sidecar that is starting again does not hold up the containers',
+    { initContainers: [side, container('i1')] },
+    observed([found('side', running), found('i1', exited)]),
+    ['start c/0'],
+    { started: false },
+  ],
+  ['a removed init container does not run again beside a later one', inits, observed([found('i2', running)]), []],
+  [
+    'a changed image does not interrupt an init container',
+    { initContainers: [container('i1', { image: 'app:2' })] },
+    observed([found('i1', running)]),
+    [],
+  ],
+  [
+    'a changed image stops a sidecar',
+    { initContainers: [{ ...side, image: 'app:2' }] },
+    observed([found('side', running)]),
+    ['stop side-0'],
+  ],
   ['Always restarts a successful container', {}, observed([found('c', exited)]), ['start c/1']],
   [
     'OnFailure does not restart a successful container',
@@ -165,9 +191,9 @@ void t.test('a container that was stopped because its spec changed is replaced, 
   t.end();
 });
 
-void t.test('an init container that was stopped for a new image runs again, even after exit code 0', (t) => {
+void t.test('an init container that the kubelet stopped runs again, even after exit code 0', (t) => {
   const next = plan({
-    pod: pod({ initContainers: [container('i', { image: 'app:2' })] }),
+    pod: pod({ initContainers: [container('i')] }),
     observed: observed([found('i', exited)]),
     record: record({ replaced: new Set(['i-0']) }),
     probes: () => passingProbes,

@@ -119,7 +119,9 @@ class Planner {
     this.start(container);
   }
 
+  /** Returns true if a new image requires a restart. An init container, such as a migration, is never interrupted. */
   isChanged(container: Container, running: ObservedContainer): boolean {
+    if (this.#input.pod.spec?.initContainers?.includes(container) && !isSidecar(container)) return false;
     const hash = running.annotations[specHashAnnotation];
     return hash !== undefined && hash !== specHash(container);
   }
@@ -188,17 +190,17 @@ class Planner {
 
 /** Plans the init containers. Returns true when they are done and the main containers may run. */
 function runInitContainers(planner: Planner, input: PlanInput, containersStarted: boolean): boolean {
-  for (const container of input.pod.spec?.initContainers ?? []) {
-    if (isSidecar(container)) {
-      const runs = planner.keepRunning(container);
-      const found = planner.here(container);
-      const isUp = runs && found !== undefined && input.probes(found.id).started;
-      if (!isUp && !containersStarted) return false;
-      continue;
-    }
-    if (containersStarted) continue; // the init containers are done, even if the runtime no longer has them
+  const all = input.pod.spec?.initContainers ?? [];
+  // Initialization never goes back, even if an earlier sidecar has crashed or an earlier container was removed.
+  const reached = containersStarted ? all.length : all.findLastIndex((each) => planner.here(each) !== undefined);
+  for (const [i, container] of all.entries()) {
     const found = planner.here(container);
-    if (found && hasCompleted(input.record, found)) continue;
+    if (isSidecar(container)) {
+      const isUp = planner.keepRunning(container) && found !== undefined && input.probes(found.id).started;
+      if (isUp || i < reached) continue;
+      return false;
+    }
+    if (i < reached || (found && hasCompleted(input.record, found))) continue;
     planner.keepRunning(container);
     return false;
   }

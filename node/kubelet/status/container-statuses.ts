@@ -12,7 +12,7 @@ import type {
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { containerState } from '../../cri/types.ts';
-import { finishedMsOf, isExited, isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
+import { finishedMsOf, isExited, isRunning, newestOf } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { hasCompleted, restartsAfter } from '../plan/plan.ts';
 import type { PodRecord, ProbeResults } from '../plan/pod-record.ts';
@@ -177,22 +177,23 @@ export function isInitialized(input: StatusInput): boolean {
   const sandbox = observed.sandboxes[0];
   const round = currentRound(pod, observed);
   if (pod.spec?.containers.some(({ name }) => newestOfRound(observed, round, name, sandbox?.id))) return true;
-  return (pod.spec?.initContainers ?? []).every((container) => {
-    const found = newestOfRound(observed, round, container.name, sandbox?.id);
-    if (found === undefined) return false;
-    return isSidecar(container)
-      ? found.state === containerState.running && input.probes(found.id).started
-      : hasCompleted(input.record, found);
-  });
+  const last = pod.spec?.initContainers?.at(-1);
+  if (last === undefined) return true;
+  const found = newestOfRound(observed, round, last.name, sandbox?.id);
+  if (found === undefined) return false;
+  return isSidecar(last) ? isRunning(found) && input.probes(found.id).started : hasCompleted(input.record, found);
 }
 
-/** If the pod is terminating and the container is already removed, returns the container's last reported status. */
+/** Returns the last reported status of a container that has ended and was then removed from the runtime. */
 function lastReportedStatus({ pod, observed, ending }: StatusInput, { name }: Container): ContainerStatus | undefined {
-  if (!ending || newestOf(observed, name) !== undefined) return undefined;
+  // a live pod that has lost all its containers starts over
+  if ((!ending && observed.containers.length === 0) || newestOf(observed, name) !== undefined) return undefined;
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  return [...containerStatuses, ...initContainerStatuses].find(
-    (status) => status.name === name && status.state?.terminated !== undefined,
-  );
+  // in a live pod, only completed init containers do not run again
+  const kept = ending
+    ? [...containerStatuses, ...initContainerStatuses]
+    : initContainerStatuses.filter(({ ready }) => ready);
+  return kept.find((status) => status.name === name && status.state?.terminated !== undefined);
 }
 
 export interface ContainerStatuses {
@@ -203,18 +204,13 @@ export interface ContainerStatuses {
 }
 
 export function containerStatuses(input: StatusInput): ContainerStatuses {
-  const initialized = readySandbox(input.observed) || input.ending ? isInitialized(input) : wasInitialized(input);
   const all = (containers: readonly Container[] | undefined): ContainerStatus[] =>
     (containers ?? []).map((container) => lastReportedStatus(input, container) ?? statusOf(input, container));
   return {
-    initialized,
+    initialized: isInitialized(input),
     init: all(input.pod.spec?.initContainers),
     // Kubernetes sorts container statuses by name, and scripts that read `containerStatuses[0]` rely on that
     containers: all(input.pod.spec?.containers).sort((a, b) => (a.name < b.name ? -1 : 1)),
     ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((container) => ephemeralStatusOf(input, container)),
   };
 }
-
-/** Like `isInitialized`, for a pod without a ready sandbox. Always true if the pod has no init containers. */
-const wasInitialized = (input: StatusInput): boolean =>
-  (input.pod.spec?.initContainers?.length ?? 0) === 0 || isInitialized(input);

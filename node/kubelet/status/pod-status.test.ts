@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { PodSpec } from '../../../api/types/core-v1.ts';
+import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { podStatus } from './pod-status.ts';
@@ -245,4 +245,21 @@ void t.test('the final status terminates containers that never started, if it wa
       t.strictSame(actual, reasons, `${failure?.reason ?? 'deleted'}: ${name}`);
     }
   }
+});
+
+void t.test('a completed init container keeps its status after it is removed from the runtime', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
+  const statusOf = (of: Pod, ...containers: ObservedContainer[]) =>
+    podStatus({ ...common, pod: of, observed: observed(containers), record: record() });
+  const status = statusOf(pod(inits), found('i1', exited), found('i2', exited), found('c', running));
+  t.strictSame(statusOf({ ...pod(inits), status }, found('c', running)), status);
+  const lost = statusOf({ ...pod(inits), status });
+  t.ok(lost.initContainerStatuses?.[0]?.state?.waiting, 'unless it must run again');
+});
+
+void t.test('the Ready condition lists unready containers in start order', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
+  const subject = pod({ initContainers: [side, container('i')], containers: [container('z'), container('a')] });
+  const { conditions } = podStatus({ ...common, pod: subject, observed: observed([]), record: record() });
+  t.equal(conditions?.find(({ type }) => type === 'Ready')?.message, 'containers with unready status: [side z a]');
 });

@@ -67,7 +67,8 @@ function containersReady(pod: Pod, { containers, init }: ContainerStatuses, phas
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
   const sidecars = init.filter(({ name }) => hasSidecar(pod, name));
-  const unready = [...containers, ...sidecars].filter(({ ready }) => !ready);
+  const main = (pod.spec?.containers ?? []).flatMap(({ name }) => containers.filter((each) => each.name === name));
+  const unready = [...sidecars, ...main].filter(({ ready }) => !ready);
   return unready.length === 0 ? yes : no('ContainersNotReady', `containers with unready status: ${names(unready)}`);
 }
 
