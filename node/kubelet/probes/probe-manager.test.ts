@@ -81,3 +81,9 @@ void t.test('a ready container stays ready when the kubelet restarts', async (t)
   const pod = { status: { containerStatuses: [status] } };
   t.strictSame(await play({ startupProbe: {}, readinessProbe: { periodSeconds: 60 } }, Infinity, pod), ['readiness 0']);
 });
+
+void t.test('a failed startup or liveness probe is final, even if the container recovers while it stops', async (t) => {
+  const probe = { initialDelaySeconds: 5, failureThreshold: 1 };
+  t.strictSame(await play({ startupProbe: probe }, 10_000), ['startup 5', 'dead']);
+  t.strictSame(await play({ livenessProbe: probe }, 10_000), ['liveness 5', 'started,ready']);
+});

@@ -127,8 +127,9 @@ export class ProbeManager {
     const { clock } = this.#options;
     const { target, workers, startedMs } = watched;
     const { kind, probe } = worker;
-    // only readiness matters for a terminating pod
-    if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
+    // only readiness matters for a container that is being stopped
+    const isStopping = target.pod.metadata?.deletionTimestamp !== undefined || !this.results(target.containerId).live;
+    if (kind !== 'readiness' && isStopping) return;
     // No other probe runs until the startup probe succeeds. Its success schedules the others, and ends its own runs.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
