@@ -8,6 +8,7 @@ import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
+import { GrpcError } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { PodSandboxConfig, UserNamespace } from '../../cri/types.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
@@ -274,8 +275,8 @@ export class PodActions {
       record.sandboxFailedMs = undefined;
     } catch (error) {
       record.sandboxFailedMs = elapsedMs(clock);
-      const message = `Failed to create pod sandbox: rpc error: ${messageOf(error)}`;
-      event('Warning', 'FailedCreatePodSandBox', message);
+      const origin = error instanceof GrpcError ? 'rpc error: ' : '';
+      event('Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${origin}${messageOf(error)}`);
     }
   }
 
@@ -301,8 +302,7 @@ export class PodActions {
       const targetId = targetIdOf(container, observed, sandboxId);
       const { volumes, volumeGroups } = record;
       const at = { attempt, sandboxId, sandboxConfig, runtimeHandler, podIps, volumes, volumeGroups, round };
-      const input = { pod, container, ...at, targetId, event, signal };
-      const id = await startContainer(this.#options, input);
+      const id = await startContainer(this.#options, { pod, container, ...at, targetId, event, signal });
       noteResources(record, id, pod, container);
       record.waiting.delete(container.name);
       record.pulls.delete(container.name);

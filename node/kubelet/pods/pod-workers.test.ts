@@ -4,7 +4,8 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { sandboxState } from '../../cri/types.ts';
+import { containerState, sandboxState } from '../../cri/types.ts';
+import { found } from '../testing/pods.ts';
 import { PodActions } from './pod-actions.ts';
 import { PodWorkers } from './pod-workers.ts';
 
@@ -84,4 +85,33 @@ void t.test('a new image ends the back-off, even if the response to a status pat
   await new Promise(setImmediate);
   workers.set(stored.pod);
   await eventually('the new image is pulled', () => pulled.includes('right'));
+});
+
+for (const [source, seconds] of Object.entries({ file: 30, api: 2 })) {
+  void t.test(`a pod that disappears from the source "${source}" gets ${seconds} s to stop`, async (t) => {
+    const timeouts: number[] = [];
+    const sandbox = { id: 's', annotations: {} };
+    const containersStatuses = [found('c', containerState.running)];
+    const call = async (method: string, { timeout }: { timeout: number }) =>
+      method === 'StopContainer'
+        ? new Promise(() => timeouts.push(timeout))
+        : { items: [sandbox], status: sandbox, timestamp: 1, containersStatuses };
+    const { workers, stored } = runPod(t, 'app', longPull(t), { cri: { call }, probes: { watch: () => {} } });
+    workers.set({ ...stored.pod, metadata: { uid: 'u', annotations: { 'kubernetes.io/config.source': source } } });
+    workers.gone('u');
+    await eventually('the container is stopped', () => timeouts.length > 0);
+    t.strictSame(timeouts, [seconds]);
+  });
+}
+
+void t.test('a sandbox failure that the kubelet finds itself is not reported as an rpc error', async (t) => {
+  const messages: string[] = [];
+  runPod(t, 'app', longPull(t), {
+    cri: { call: async () => ({ items: [] }) },
+    admit: () => undefined,
+    sources: { runtimeHandler: () => Promise.reject(new Error('no such class')) },
+    recorder: { event: (...args: string[]) => messages.push(args[4] ?? '') },
+  });
+  await eventually('the failure is reported', () => messages.length > 0);
+  t.equal(messages[0], 'Failed to create pod sandbox: no such class');
 });

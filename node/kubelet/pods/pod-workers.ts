@@ -32,6 +32,7 @@ import { asksForResize, memoryInUse } from '../plan/resize.ts';
 import type { ResizePending } from '../plan/pod-record.ts';
 import type { ProbeManager } from '../probes/probe-manager.ts';
 import { watchProbes } from '../probes/watch-probes.ts';
+import { isStatic } from '../static/manifest.ts';
 import { statusPatch } from '../status/status-patch.ts';
 
 export interface PodWorkersOptions {
@@ -184,7 +185,8 @@ export class PodWorkers {
     watchProbes(this.#options, record, observed);
     const { pod } = record;
     if (pod === undefined || record.deleted) {
-      await this.#end(record, observed, orphanGraceMs);
+      // a static pod has no graceful deletion in the API, so its grace period begins here
+      await this.#end(record, observed, pod && isStatic(pod) ? graceMsOf(pod) : orphanGraceMs);
       return;
     }
     if (!record.admitted) {

@@ -1,5 +1,6 @@
 import type { Container, EnvVar, FileKeySelector, Pod, Service } from '../../../api/types/core-v1.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
+import { isStatic } from '../static/manifest.ts';
 import { readEnvFile, valueInEnvFile } from './env-file.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
 import type { NodeFacts } from './field-ref.ts';
@@ -113,7 +114,7 @@ export async function environmentOf(context: EnvironmentContext): Promise<Map<st
   const { pod, container, sources } = context;
   const namespace = pod.metadata?.namespace ?? '';
   // static pods do not wait for the list of Services, because they must start without an API server
-  if (pod.metadata?.annotations?.['kubernetes.io/config.source'] !== 'file') await sources.servicesKnown?.();
+  if (!isStatic(pod)) await sources.servicesKnown?.();
   const master = sources.services('default').filter(({ metadata }) => metadata?.name === 'kubernetes');
   const linked = pod.spec?.enableServiceLinks === false ? [] : sources.services(namespace);
   const known = serviceVariables([...master, ...linked]);

@@ -51,6 +51,8 @@ function refuseReferences(pod: Pod): void {
   if (pod.spec?.serviceAccountName) throw new ManifestError('static pods may not reference serviceaccounts');
 }
 
+export const isStatic = ({ metadata }: Pod): boolean => metadata?.annotations?.[sourceAnnotation] === 'file';
+
 /** Returns a file's pod with defaults applied. Throws a ManifestError. */
 export function staticPod(text: string, path: string, nodeName: string): Pod {
   try {
