@@ -289,6 +289,7 @@ class NodeKubelet implements Kubelet {
         this.#services.housekeeping?.refusal === undefined
           ? (this.#lifecycle.problem ?? this.#health.notReady)
           : shutdownNotReady,
+      features: this.#health.features,
       images: this.#health.images,
       limitations: this.#surroundings.runtime.limitations(),
       simulationNote: simulationNote ?? simulatedPodsText(this.#workers.simulated()),

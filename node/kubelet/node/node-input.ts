@@ -1,4 +1,5 @@
 import type { ContainerImage, Taint } from '../../../api/types/core-v1.ts';
+import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
 import type { Machine } from './machine.ts';
 
 export interface NodeInput {
@@ -26,6 +27,7 @@ export interface NodeInput {
   readonly machine: Machine;
   /** the runtime's name and version, such as `containerd://1.6.20` */
   readonly runtimeVersion: string;
+  readonly features?: RuntimeFeatures;
   readonly images: readonly ContainerImage[];
   /** why pods cannot run now; undefined if they can */
   readonly notReady: string | undefined;

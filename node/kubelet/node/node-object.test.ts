@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { NodeStatus } from '../../../api/types/core-v1.ts';
+import { featuresOf } from '../runtime/runtime-features.ts';
 import { nodeStatus, nodeStatusPatch } from './node-object.ts';
 
 const status = (...addresses: string[]): NodeStatus => ({
@@ -29,4 +30,13 @@ void t.test('nodeStatusPatch omits the conditions that other components set', (t
     ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready'],
   );
   t.end();
+});
+
+void t.test('nodeStatus shows the features of the runtime and its handlers', async (t) => {
+  const reported = {
+    features: { supplementalGroupsPolicy: true },
+    runtimeHandlers: [{ name: '', features: { recursiveReadOnlyMounts: true, userNamespaces: false } }],
+  };
+  const input = { machine: {}, ips: [], images: [], pressures: new Set(), nowMs: 0, features: featuresOf(reported) };
+  t.hasStrict(nodeStatus(input as never), reported);
 });

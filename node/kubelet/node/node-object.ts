@@ -105,6 +105,10 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
     images: [...input.images],
     volumesInUse: [...(input.volumesInUse ?? [])],
     declaredFeatures: [...declaredFeatures],
+    ...(input.features && {
+      features: { supplementalGroupsPolicy: input.features.supplementalGroupsPolicy },
+      runtimeHandlers: [...input.features.handlers].map(([name, features]) => ({ name, features })),
+    }),
     nodeInfo: {
       machineID: machine.machineId,
       systemUUID: machine.machineId,
