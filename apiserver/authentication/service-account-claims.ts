@@ -96,10 +96,11 @@ export async function legacyAccount(
   const stored = (secret?.['data'] as Record<string, unknown> | undefined)?.['token'];
   if (secret === undefined || secret.metadata?.deletionTimestamp !== undefined || !sameToken(stored, token))
     return undefined;
-  if (secret.metadata?.labels?.[invalidSinceLabel]) return undefined;
   const found = await store.get('', 'serviceaccounts', namespace, account.name);
   if (found?.metadata?.uid !== account.uid || found.metadata.deletionTimestamp !== undefined) return undefined;
+  // The use of an invalidated token counts too, so that the cleaner keeps a Secret that a client still needs.
   await markTokenUsed(secret, store, nowMs);
+  if (secret.metadata?.labels?.[invalidSinceLabel]) return undefined;
   return { namespace, serviceaccount: account };
 }
 

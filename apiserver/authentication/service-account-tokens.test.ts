@@ -248,6 +248,7 @@ void t.test('a legacy token is valid only while its Secret contains it', async (
   t.equal(await tokens.authenticateToken(token), undefined, 'the Secret contains another token');
   store.objects.set('/secrets', [secretWith(token, { 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' })]);
   t.equal(await tokens.authenticateToken(token), undefined, 'the Secret is labelled invalid');
+  t.ok((await labels())?.['kubernetes.io/legacy-token-last-used'], 'the refused attempt is recorded');
 });
 
 void t.test(
