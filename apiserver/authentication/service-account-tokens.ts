@@ -188,6 +188,11 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     if (errors.length > 0) throw newInvalid({ group: 'authentication.k8s.io', kind: 'TokenRequest' }, '', errors);
     const account = await this.#options.store.get('', 'serviceaccounts', namespace, name);
     if (account === undefined) throw newNotFound({ group: '', resource: 'serviceaccounts' }, name);
+    const uid = account.metadata?.uid ?? '';
+    if (request.metadata?.uid && request.metadata.uid !== uid) {
+      const why = `the request is for the UID ${request.metadata.uid}, but the service account has the UID ${uid}`;
+      throw newConflict({ group: 'authentication.k8s.io', resource: 'TokenRequest' }, name, why);
+    }
     const bound = await this.#boundClaims(spec.boundObjectRef, namespace, name);
     const audiences = spec.audiences?.length ? spec.audiences : [...this.#audiences];
     const seconds = this.#shortened(spec.expirationSeconds ?? defaultSeconds, warn);
@@ -202,7 +207,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
       [claimName]: {
         namespace,
         ...bound,
-        serviceaccount: { name, uid: account.metadata?.uid ?? '' },
+        serviceaccount: { name, uid },
         ...(isExtended && { warnafter: issuedAt + seconds }),
       },
       nbf: issuedAt,
@@ -211,7 +216,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const now = rfc3339(this.#options.nowMs());
     return {
       ...request,
-      metadata: { ...request.metadata, name, namespace, creationTimestamp: now },
+      metadata: { ...request.metadata, name, namespace, uid, creationTimestamp: now },
       spec: { ...spec, audiences, expirationSeconds: seconds, boundObjectRef: spec.boundObjectRef ?? undefined },
       status: { token, expirationTimestamp: rfc3339((issuedAt + seconds) * 1000) },
     };

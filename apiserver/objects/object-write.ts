@@ -8,6 +8,7 @@ import type { SharedLeases } from '../storage/shared-leases.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { AdmissionChain } from './admission-chain.ts';
 import type { AdmissionRequest } from './admission-plugin.ts';
+import { settleNamespace } from './object-preparation.ts';
 
 /** The dependencies that all writes in an API server share. */
 export interface ObjectServices {
@@ -97,6 +98,7 @@ export const admissionRequest = (
 
 /** Runs admission for an object that a client posts to a subresource: an eviction, a binding or a token request. */
 export async function admitSubresource(write: ObjectWrite, object: KubeObject): Promise<void> {
+  settleNamespace(write.entry, object, write.namespace);
   const { admission } = write.services;
   const admitted = admissionRequest(write, 'CreateOptions', { operation: 'CREATE', object, old: undefined });
   await admission.mutate(admitted);
