@@ -77,7 +77,9 @@ function readPlugins(plugins: Section): Record<'filter' | 'score' | 'postFilter'
   for (const [point, other] of Object.entries(coveredBy)) {
     const { enabled, disabled } = pluginSet(plugins, point);
     for (const { name } of enabled) if (knownPlugins[name] === undefined) on.add(name);
-    if (disabled.size > 0 || enabled.some(({ name }) => !on.has(name)))
+    // Files often disable preFilter or preScore along with filter or score. Only the latter two decide what runs.
+    const disablesRequired = disabled.size > 0 && other === 'multiPoint';
+    if (disablesRequired || enabled.some(({ name }) => !on.has(name)))
       plugins.fail(point, `plugins cannot be changed here; use ${other}`);
   }
   const missing = Object.keys(knownPlugins).find((name) => knownPlugins[name] === undefined && !on.has(name));

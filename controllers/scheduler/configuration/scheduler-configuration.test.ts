@@ -40,6 +40,9 @@ void t.test('profiles turn plugins on and off, and change weights', (t) => {
   );
   t.strictSame(only.scores, ['ImageLocality:7']);
   t.strictSame(only.filters, pluginsOf('').filters);
+  const none = "{ disabled: [{ name: '*' }] }";
+  t.strictSame(pluginsOf(profile(`{ preScore: ${none}, score: ${none} }`)), { ...pluginsOf(''), scores: [] });
+  t.strictSame(pluginsOf(profile(`{ preFilter: ${none}, filter: ${none} }`)), { ...pluginsOf(''), filters: [] });
   const heavier = pluginsOf(profile('{ multiPoint: { enabled: [{ name: NodeAffinity, weight: 9 }] } }'));
   t.ok(heavier.scores.includes('NodeAffinity:9'));
   t.equal(
