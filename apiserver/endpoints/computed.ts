@@ -6,6 +6,7 @@ import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import { partialOf, sendAny, tableOf } from './answer.ts';
 import { negotiateOrThrow } from './negotiation.ts';
+import { selectorOf } from './request-options.ts';
 
 /** Objects that are computed for each request and never stored. */
 export interface ComputedResource {
@@ -29,8 +30,10 @@ export async function readComputed(
   if (computed.deprecation !== undefined) ctx.reply.warn(computed.deprecation);
   const form = negotiateOrThrow(ctx);
   const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
-  // a list request also has a `name` if its field selector selects a single name
-  const items = (await computed.list()).filter(({ metadata }) => name === '' || metadata?.name === name);
+  const selects = selectorOf(ctx, { fieldLabels: undefined }) ?? (() => true);
+  const items = (await computed.list()).filter((object) =>
+    verb === 'get' ? object.metadata?.name === name : selects({ object, outline: object }),
+  );
   const [first] = items;
   if (verb === 'get' && first === undefined) {
     throw newNotFound({ group: info.group, resource: info.kind.toLowerCase() }, name); // as in kube-apiserver
