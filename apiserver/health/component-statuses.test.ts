@@ -31,7 +31,11 @@ void t.test('component statuses report the health of the store, the controllers 
       { metadata: { name: /^scheduler$/ }, conditions: [{ status: /^True$/ }] },
     ],
   });
-  const counts = { 'labelSelector=app': 0, 'fieldSelector=metadata.name=etcd-0': 1, 'fieldSelector=metadata.name!=etcd-0': 2 };
+  const counts = {
+    'labelSelector=app': 0,
+    'fieldSelector=metadata.name=etcd-0': 1,
+    'fieldSelector=metadata.name!=etcd-0': 2,
+  };
   for (const [query, length] of Object.entries(counts)) {
     t.match((await admin.request('GET', `${path}?${query}`)).json, { items: { length } }, query);
   }
