@@ -10,6 +10,7 @@ import type { Authorizer } from './authorization/authorizer.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import type { PostStartHook } from './bootstrap/post-start-hook.ts';
 import type { Stage } from './request/stage.ts';
+import type { ServingTls } from './transport/serving-tls.ts';
 import type { Egress } from './egress/egress.ts';
 import { anonymousPolicy } from './authentication/anonymous.ts';
 import { authenticationStage } from './authentication/authentication-stage.ts';
@@ -40,6 +41,7 @@ export interface AuthOptions extends AuthSettings {
   readonly store: ObjectStore;
   readonly nowMs: () => number;
   readonly egress: Egress;
+  readonly tls?: Pick<ServingTls, 'latest'>;
   readonly serves: (group: string, resource: string) => boolean;
   readonly features?: Features;
   /** tells the Node authorizer which objects a node's pods need; without it, no object counts as related to a node */
@@ -74,12 +76,15 @@ function tokensOfAccounts(options: AuthOptions): ServiceAccountTokens | undefine
 /** The clock for cached webhook responses. It is monotonic, so that a wall clock jump does not affect their expiry. */
 const cacheTimeMs = (): number => systemClock.monotonicMs();
 
-function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {
+function certificateAuthenticators(options: AuthOptions): Authenticator[] {
+  const { requestHeader, clientCa, kubeletClient, nowMs, tls } = options;
   const found: Authenticator[] = [];
-  if (requestHeader !== undefined) found.push(new RequestHeaderAuthenticator(requestHeader, nowMs));
+  if (requestHeader !== undefined) {
+    found.push(new RequestHeaderAuthenticator(requestHeader, nowMs, () => tls?.latest?.()?.requestHeaderCa));
+  }
   // TLS also accepts certificates from a front proxy's CA, so check that a user's certificate is from the client CA
   if (clientCa !== undefined) {
-    const authorities = requestHeader === undefined ? undefined : authoritiesOf(clientCa);
+    const authorities = requestHeader && (() => authoritiesOf(tls?.latest?.()?.clientCa ?? clientCa));
     found.push(new X509Authenticator(nowMs, authorities, () => kubeletClient && clientPemNow(kubeletClient).cert));
   }
   return found;

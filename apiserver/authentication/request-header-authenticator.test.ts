@@ -45,7 +45,8 @@ void t.test('RequestHeaderAuthenticator trusts identity headers only from an all
     groupHeaders: ['X-Remote-Group'],
     extraHeaderPrefixes: ['X-Remote-Extra-'],
   };
-  const authenticator = new RequestHeaderAuthenticator(settings, nowMs);
+  let cas = { front, clients };
+  const authenticator = new RequestHeaderAuthenticator(settings, nowMs, () => cas.front.cert);
   const lines = ['X-Remote-User', 'jane', 'X-Remote-Group', 'a,b', 'X-Remote-Group', 'c'];
   const headers = { 'x-remote-user': 'jane', 'x-remote-group': 'a,b, c', 'x-remote-extra-acme.com%2fproject': 'p' };
   const rawHeaders = [...lines, 'X-Remote-Extra-Acme.com%2Fproject', 'p'];
@@ -64,7 +65,7 @@ void t.test('RequestHeaderAuthenticator trusts identity headers only from an all
   t.equal(authenticator.authenticate(asked(user)), undefined, 'the CN is allowed, but the CA is wrong');
   t.equal(authenticator.authenticate(fakeContext({ clientCertificate: proxy })), undefined, 'no user header');
 
-  const x509 = new X509Authenticator(nowMs, authoritiesOf(clients.cert));
+  const x509 = new X509Authenticator(nowMs, () => authoritiesOf(cas.clients.cert));
   t.equal(x509.authenticate(asked(user))?.name, 'front-proxy');
   t.throws(
     () => x509.authenticate(asked(proxy)),
@@ -72,4 +73,11 @@ void t.test('RequestHeaderAuthenticator trusts identity headers only from an all
     'the proxy’s certificate does not authenticate a user',
   );
   t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'a second attempt is refused too');
+
+  // Each new connection has its own certificate object.
+  cas = { front: clients, clients: front };
+  t.equal(authenticator.authenticate(asked({ ...user }))?.name, 'jane', 'a proxy of the new CA');
+  t.equal(authenticator.authenticate(asked({ ...proxy })), undefined, 'a proxy of the old CA');
+  t.equal(x509.authenticate(asked({ ...other }))?.name, 'somebody', 'a user of the new CA');
+  t.throws(() => x509.authenticate(asked({ ...user })), { code: 401 }, 'a user of the old CA');
 });

@@ -49,15 +49,15 @@ export function stripIdentityHeaders(settings: RequestHeaderSettings): Stage | u
 
 /** Reads the user from headers, if the connection has the front proxy's client certificate. */
 export class RequestHeaderAuthenticator implements Authenticator {
-  readonly #authorities: readonly X509Certificate[];
+  readonly #authorities: () => readonly X509Certificate[];
   readonly #allowed: ReadonlySet<string>;
   readonly #names: Record<'user' | 'uid' | 'group' | 'extra', readonly string[]>;
   readonly #nowMs: () => number;
   /** caches whether each client certificate belongs to the proxy; an entry is freed with its connection */
   readonly #trusted = new WeakMap<DetailedPeerCertificate, boolean>();
 
-  constructor(settings: RequestHeaderSettings, nowMs: () => number) {
-    this.#authorities = authoritiesOf(settings.clientCa);
+  constructor(settings: RequestHeaderSettings, nowMs: () => number, renewedCa?: () => string | undefined) {
+    this.#authorities = () => authoritiesOf(renewedCa?.() ?? settings.clientCa);
     this.#allowed = new Set(settings.allowedNames);
     this.#nowMs = nowMs;
     this.#names = {
@@ -89,7 +89,7 @@ export class RequestHeaderAuthenticator implements Authenticator {
     let trusted = this.#trusted.get(certificate);
     if (trusted === undefined) {
       const isAllowed = this.#allowed.size === 0 || this.#allowed.has(commonNameOf(certificate));
-      trusted = isAllowed && isForClients(certificate) && chainsTo(certificate, this.#authorities);
+      trusted = isAllowed && isForClients(certificate) && chainsTo(certificate, this.#authorities());
       this.#trusted.set(certificate, trusted);
     }
     return trusted;

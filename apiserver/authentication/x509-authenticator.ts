@@ -48,7 +48,7 @@ export class X509Authenticator implements Authenticator {
   /** the user of each certificate; an entry is freed with its connection */
   readonly #known = new WeakMap<DetailedPeerCertificate, CertificateUser>();
   readonly #foreign = new WeakSet<DetailedPeerCertificate>();
-  readonly #authorities: readonly X509Certificate[] | undefined;
+  readonly #authorities: (() => readonly X509Certificate[]) | undefined;
   readonly #own: () => string | undefined;
   /** fingerprints of the certificates that we present to kubelets. Old ones stay, as their connections may be open */
   readonly #ownFingerprints = new Map<string, string>();
@@ -60,7 +60,7 @@ export class X509Authenticator implements Authenticator {
    */
   constructor(
     nowMs: () => number,
-    authorities?: readonly X509Certificate[],
+    authorities?: () => readonly X509Certificate[],
     own = (): string | undefined => undefined,
   ) {
     this.#nowMs = nowMs;
@@ -89,7 +89,7 @@ export class X509Authenticator implements Authenticator {
   #read(certificate: DetailedPeerCertificate): CertificateUser | undefined {
     this.#learnOwn();
     const isOwn = [...this.#ownFingerprints.values()].includes(certificate.fingerprint256);
-    if (isOwn || (this.#authorities !== undefined && !chainsTo(certificate, this.#authorities))) {
+    if (isOwn || (this.#authorities !== undefined && !chainsTo(certificate, this.#authorities()))) {
       this.#foreign.add(certificate);
       return undefined;
     }

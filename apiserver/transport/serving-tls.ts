@@ -20,6 +20,8 @@ export interface ServingTls {
   readonly ciphers?: string;
   /** called periodically. Returns the new certificates, or undefined if they have not changed */
   readonly renewed?: () => Renewed | undefined;
+  /** returns the last certificates that `renewed` has read */
+  readonly latest?: () => Renewed | undefined;
 }
 
 export interface Renewed {

@@ -72,7 +72,7 @@ function oidcFrom(values: FlagValues): JwtSettings[] {
   ];
 }
 
-function requestHeaderFrom(values: FlagValues): ApiServerOptions['requestHeader'] {
+export function requestHeaderFrom(values: FlagValues): ApiServerOptions['requestHeader'] {
   const path = values.optional('requestheader-client-ca-file');
   if (path === undefined) return undefined;
   const clientCa = readPemOf('certificate', 'requestheader-client-ca-file', path);

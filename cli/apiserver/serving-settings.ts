@@ -9,6 +9,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ciphersOf } from '../etcd/cipher-suites.ts';
 import { selfSigned } from '../etcd/self-signed.ts';
+import { requestHeaderFrom } from './authentication-settings.ts';
 
 interface Pair {
   readonly cert: string;
@@ -88,20 +89,26 @@ export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
   const minVersion = values.text('tls-min-version') === 'VersionTLS13' ? 'TLSv1.3' : 'TLSv1.2';
   const ciphers = ciphersOf(values.list('tls-cipher-suites'), 'tls-cipher-suites');
   let stamp = stampOf(watched);
+  let latest: Renewed | undefined;
   const renewed = (): Renewed | undefined => {
     const now = stampOf(watched);
     if (now === stamp) return undefined;
-    const read = {
+    latest = {
       ...readPair('tls-cert-file', paths),
       sni: readSni(sni),
       ...(clientCa !== undefined && { clientCa: readPemOf('certificate', 'client-ca-file', clientCa) }),
-      ...(requestHeaderCa !== undefined && {
-        requestHeaderCa: readPemOf('certificate', 'requestheader-client-ca-file', requestHeaderCa),
-      }),
+      requestHeaderCa: requestHeaderFrom(values)?.clientCa,
     };
     stamp = now; // after a failure we try again, because a chmod does not change the stamp
-    return read;
+    return latest;
   };
   const pair = readPair('tls-cert-file', paths);
-  return { ...pair, sni: readSni(sni), minVersion, ...(ciphers !== undefined && { ciphers }), renewed };
+  return {
+    ...pair,
+    sni: readSni(sni),
+    minVersion,
+    ...(ciphers !== undefined && { ciphers }),
+    renewed,
+    latest: () => latest,
+  };
 }
