@@ -109,3 +109,12 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     }
   }
 }
+
+/** Runs admission for an object that a client posts to a subresource: an eviction, a binding or a token request. */
+export async function admitSubresource(write: ObjectWrite, object: KubeObject): Promise<void> {
+  settleNamespace(write.entry, object, write.namespace);
+  const { admission } = write.services;
+  const admitted = admissionRequest(write, 'CreateOptions', { operation: 'CREATE', object, old: undefined });
+  await admission.mutate(admitted);
+  await admission.validate(admitted);
+}

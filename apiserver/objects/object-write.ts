@@ -8,7 +8,6 @@ import type { SharedLeases } from '../storage/shared-leases.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { AdmissionChain } from './admission-chain.ts';
 import type { AdmissionRequest } from './admission-plugin.ts';
-import { settleNamespace } from './object-preparation.ts';
 
 /** The dependencies that all writes in an API server share. */
 export interface ObjectServices {
@@ -95,15 +94,6 @@ export const admissionRequest = (
   hasTimedOut: write.hasTimedOut,
   ...operation,
 });
-
-/** Runs admission for an object that a client posts to a subresource: an eviction, a binding or a token request. */
-export async function admitSubresource(write: ObjectWrite, object: KubeObject): Promise<void> {
-  settleNamespace(write.entry, object, write.namespace);
-  const { admission } = write.services;
-  const admitted = admissionRequest(write, 'CreateOptions', { operation: 'CREATE', object, old: undefined });
-  await admission.mutate(admitted);
-  await admission.validate(admitted);
-}
 
 /** Calls `write` with a store lease if objects of this kind expire. Each write restarts the object's time to live. */
 export const withLease = <T>(

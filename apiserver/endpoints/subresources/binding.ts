@@ -4,7 +4,7 @@ import type { Binding } from '../../../api/types/core-v1.ts';
 import { validateBinding } from '../../../api/kinds/core/binding.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { bindPod } from '../../objects/bind-pod.ts';
-import { admitSubresource } from '../../objects/object-write.ts';
+import { admitSubresource } from '../../objects/create-object.ts';
 import { sendAny } from '../answer.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';

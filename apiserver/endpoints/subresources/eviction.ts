@@ -4,7 +4,7 @@ import { newBadRequest, newInvalid } from '../../../api/meta/status.ts';
 import type { DeleteOptions } from '../../../api/types/meta-v1.ts';
 import type { Eviction } from '../../../api/types/policy-v1.ts';
 import { evictPod } from '../../objects/evict-pod.ts';
-import { admitSubresource } from '../../objects/object-write.ts';
+import { admitSubresource } from '../../objects/create-object.ts';
 import { sendAny } from '../answer.ts';
 import { created } from './binding.ts';
 import { negotiateOrThrow } from '../negotiation.ts';

@@ -1,5 +1,5 @@
 import { newBadRequest, StatusError } from '../../../api/meta/status.ts';
-import { admitSubresource } from '../../objects/object-write.ts';
+import { admitSubresource } from '../../objects/create-object.ts';
 import { sendAny } from '../answer.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
