@@ -67,6 +67,9 @@ const coveredBy: Readonly<Record<string, string>> = {
   preBind: 'multiPoint',
   bind: 'multiPoint',
   postBind: 'multiPoint',
+  placementGenerate: 'multiPoint',
+  placementScore: 'multiPoint',
+  podGroupPostFilter: 'multiPoint',
 };
 
 function readPlugins(plugins: Section): Record<'filter' | 'score' | 'postFilter', Choice[]> {

@@ -43,6 +43,8 @@ void t.test('profiles turn plugins on and off, and change weights', (t) => {
   const none = "{ disabled: [{ name: '*' }] }";
   t.strictSame(pluginsOf(profile(`{ preScore: ${none}, score: ${none} }`)), { ...pluginsOf(''), scores: [] });
   t.strictSame(pluginsOf(profile(`{ preFilter: ${none}, filter: ${none} }`)), { ...pluginsOf(''), filters: [] });
+  const unused = '{ placementGenerate: {}, placementScore: {}, podGroupPostFilter: {} }';
+  t.strictSame(pluginsOf(profile(unused)), pluginsOf(''), 'Go programs write every extension point');
   const heavier = pluginsOf(profile('{ multiPoint: { enabled: [{ name: NodeAffinity, weight: 9 }] } }'));
   t.ok(heavier.scores.includes('NodeAffinity:9'));
   t.equal(
