@@ -35,24 +35,21 @@ export const isVolumeReachable = ({ spec }: PersistentVolume, node: Node): boole
 
 const quantityOf = (text: string | undefined): Quantity => (text === undefined ? zeroQuantity : parseQuantity(text));
 const sizeOf = ({ spec }: PersistentVolume): Quantity => quantityOf(spec?.capacity?.['storage']);
+const modeCountOf = ({ spec }: PersistentVolume): number => spec?.accessModes?.length ?? 0;
 
-/** Returns why the volume's size, mode or attributes class does not fit the claim. Even a reserved volume must fit. */
-function unfit(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
+/** Returns why the volume does not match the claim; undefined if it does. A reserved volume may have any class. */
+export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
+  const { metadata, spec } = volume;
+  if (metadata?.deletionTimestamp !== undefined) return `the volume is marked for deletion "${metadata.name}"`;
   const wanted = quantityOf(claim.spec?.resources?.requests?.['storage']);
   if (compareQuantities(sizeOf(volume), wanted) < 0) return 'requested PV is too small';
-  if ((volume.spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem'))
-    return 'incompatible volumeMode';
-  const isSameAttributes =
-    (volume.spec?.volumeAttributesClassName ?? '') === (claim.spec?.volumeAttributesClassName ?? '');
-  return isSameAttributes ? undefined : 'volumeAttributesClassName does not match';
-}
-
-/** Returns the reason why the volume does not match the claim; undefined if it does. */
-export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
-  if (storageClassOf(volume) !== storageClassOf(claim)) return 'storageClassName does not match';
-  const modes = volume.spec?.accessModes ?? [];
-  if (claim.spec?.accessModes?.some((mode) => !modes.includes(mode))) return 'incompatible accessMode';
-  return unfit(volume, claim);
+  if (storageClassOf(volume) !== storageClassOf(claim) && !isVolumeFor(volume, claim))
+    return 'storageClassName does not match';
+  if ((spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? ''))
+    return 'volumeAttributesClassName does not match';
+  if ((spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) return 'incompatible volumeMode';
+  if (claim.spec?.accessModes?.some((mode) => !spec?.accessModes?.includes(mode))) return 'incompatible accessMode';
+  return undefined;
 }
 
 export interface MatchOptions {
@@ -64,7 +61,10 @@ export interface MatchOptions {
   readonly taken?: ReadonlySet<string>;
 }
 
-/** Returns the volume that is reserved for the claim, or the smallest matching free one. */
+/**
+ * Returns the volume that is reserved for the claim, or the smallest matching free one. Without `node`, fewer access
+ * modes matter more than size, so that shareable volumes remain for the claims that need them.
+ */
 export function matchingVolume(
   claim: PersistentVolumeClaim,
   volumes: readonly PersistentVolume[],
@@ -72,14 +72,14 @@ export function matchingVolume(
 ): PersistentVolume | undefined {
   const selector = matcherOfSelector(claim.spec?.selector ?? {});
   const fits = (volume: PersistentVolume): boolean =>
-    volume.metadata?.deletionTimestamp === undefined &&
-    taken?.has(volume.metadata?.name ?? '') !== true &&
-    unfit(volume, claim) === undefined;
+    taken?.has(volume.metadata?.name ?? '') !== true && volumeMismatch(volume, claim) === undefined;
   const isInReach = (volume: PersistentVolume): boolean => node === undefined || isVolumeReachable(volume, node);
   const reserved = volumes.find((volume) => isVolumeFor(volume, claim) && fits(volume));
   // a claim with a reserved volume never gets another one, even if the node cannot reach the reserved one
   if (reserved !== undefined) return isInReach(reserved) ? reserved : undefined;
   if (reservedOnly) return undefined;
+  const compare = (a: PersistentVolume, b: PersistentVolume): number =>
+    (node ? 0 : modeCountOf(a) - modeCountOf(b)) || compareQuantities(sizeOf(a), sizeOf(b));
   return volumes
     .filter(
       (volume) =>
@@ -87,11 +87,10 @@ export function matchingVolume(
         volume.status?.phase === 'Available' &&
         selector.matches(volume.metadata?.labels) &&
         fits(volume) &&
-        volumeMismatch(volume, claim) === undefined &&
         isInReach(volume),
     )
     .reduce<PersistentVolume | undefined>(
-      (best, volume) => (best === undefined || compareQuantities(sizeOf(volume), sizeOf(best)) < 0 ? volume : best),
+      (best, volume) => (best === undefined || compare(volume, best) < 0 ? volume : best),
       undefined,
     );
 }

@@ -4,6 +4,7 @@ import type { StorageClass } from '../../../api/types/storage-v1.ts';
 import {
   bindCompleted,
   boundByController,
+  matchingVolume,
   provisionedBy,
   selectedNode,
   storageProvisioner,
@@ -249,5 +250,29 @@ void t.test('planClaim sets the current attributes class only while it binds, an
   t.equal(classOf(claim({ volumeName: 'v' }), [gold]), 'gold');
   t.equal(classOf(modified, [gold]), 'silver');
   t.equal(classOf(modified, []), undefined);
+  t.end();
+});
+
+void t.test('planClaim leaves volumes with more access modes to the claims that need them', (t) => {
+  const shared = volume('shared', { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] });
+  const big = volume('big', { capacity: { storage: '5Gi' } });
+  t.equal(planClaim(claim(), view([shared, big])).volume?.metadata?.name, 'big');
+  t.equal(planClaim(claim(), view([big, shared])).volume?.metadata?.name, 'big');
+  t.equal(planClaim(claim(), view([shared])).volume?.metadata?.name, 'shared');
+  t.equal(matchingVolume(claim(), [big, shared], { node: {} }), shared, 'the scheduler compares only sizes');
+  t.end();
+});
+
+void t.test('a reserved volume needs the access modes of its claim, but not the class', (t) => {
+  const reserved = view([volume('v', { claimRef: ref(), storageClassName: 'now' })]);
+  t.equal(planClaim(claim({ accessModes: ['ReadWriteMany'] }), reserved).claim?.status?.phase, 'Pending');
+  t.equal(planClaim(claim(), reserved).claim?.status?.phase, 'Bound');
+  t.end();
+});
+
+void t.test('planClaim does not bind a named volume that is being deleted', (t) => {
+  const deleted = { ...volume('v'), metadata: { name: 'v', deletionTimestamp: '2026-01-01T00:00:00Z' } };
+  const plan = planClaim(claim({ volumeName: 'v' }), view([deleted]));
+  t.hasStrict(plan, { claim: { status: { phase: 'Pending' } }, event: { reason: 'VolumeMismatch' } });
   t.end();
 });
