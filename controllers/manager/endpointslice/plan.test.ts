@@ -229,3 +229,15 @@ void t.test('Endpoints do not copy the headless label from a Service with a clus
   });
   test.end();
 });
+
+void t.test('a dual-stack Service has an empty slice for a family that its pods lack', (test) => {
+  const both = service({ ipFamilies: ['IPv4', 'IPv6'] });
+  const slices = named(plan(both, [pod(1)]).create);
+  test.strictSame(
+    slices.map(({ addressType, endpoints }) => `${addressType} ${endpoints?.length}`),
+    ['IPv4 1', 'IPv6 0'],
+  );
+  const { create, update, remove } = plan(both, [pod(1)], slices);
+  test.strictSame([...create, ...update, ...remove], []);
+  test.end();
+});

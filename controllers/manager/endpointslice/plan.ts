@@ -140,11 +140,11 @@ export function planSlices(
     return problem === undefined ? [] : [`${problem}, addressType: ${type}`];
   });
   const byGroup = grouped(existing, ({ addressType, ports }) => groupKey(addressType, ports ?? []));
-  const isEmpty = groups.size === 0;
   for (const [key, group] of groups) planGroup(service, group, byGroup.get(key) ?? [], plan);
   const leftover = [...byGroup].filter(([key]) => !groups.has(key)).flatMap(([, slices]) => slices);
-  // A service without endpoints has one empty slice, so that clients know that the controller has seen it.
-  for (const addressType of isEmpty ? (service.spec?.ipFamilies ?? ['IPv4']) : []) {
+  // An IP family without endpoints has one empty slice, so that clients know that the controller has seen the Service.
+  for (const addressType of service.spec?.ipFamilies ?? ['IPv4']) {
+    if ([...groups.values()].some((group) => group.addressType === addressType)) continue;
     const place = leftover.findIndex((slice) => slice.addressType === addressType);
     const kept = place === -1 ? undefined : leftover.splice(place, 1)[0];
     const empty = sliceOf(service, addressType, [], [], kept);
