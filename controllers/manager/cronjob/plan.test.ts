@@ -126,3 +126,14 @@ void t.test('scheduledJob names the Job after its scheduled time, and respects t
   });
   test.end();
 });
+
+void t.test('only missed runs within the deadline count toward TooManyMissedTimes', (test) => {
+  const status = { lastScheduleTime: '2026-01-01T00:00:00Z' };
+  const reasonsWith = (startingDeadlineSeconds: number): string[] => {
+    const { notes } = planStart(cronJob({ schedule: '* * * * *', startingDeadlineSeconds }), status, nowMs, 'UTC');
+    return notes.map(({ reason }) => reason);
+  };
+  test.strictSame(reasonsWith(100 * 60), []);
+  test.strictSame(reasonsWith(101 * 60), ['TooManyMissedTimes']);
+  test.end();
+});

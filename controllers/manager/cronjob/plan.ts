@@ -126,7 +126,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   const waitMs = nextMs === undefined ? undefined : nextMs + clockSkewMs - nowMs;
   if (dueMs === undefined || dueMs + startingDeadlineSeconds * 1000 < nowMs) return { notes: [], waitMs };
   const notes: Note[] = [];
-  if (count > missedTimesMax && startingDeadlineSeconds === Infinity) {
+  if (count > missedTimesMax && lastDue(schedule, deadlineMs, nowMs, zone).count > missedTimesMax) {
     const advice = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     notes.push(warning('TooManyMissedTimes', `too many missed start times. ${advice}`));
   }
