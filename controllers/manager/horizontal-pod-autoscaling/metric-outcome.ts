@@ -139,9 +139,7 @@ function ofObject(
   }
   const { averageValue } = target;
   if (target.type !== 'AverageValue' || averageValue === undefined) throw new Error(noTarget('object'));
-  const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} object metric`, () =>
-    proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
-  );
+  const { replicas, usage } = proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue));
   return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
 }
 
@@ -158,15 +156,11 @@ function ofExternal(
     external: { metric, current },
   });
   if (averageValue !== undefined) {
-    const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} external metric`, () =>
-      proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
-    );
+    const { replicas, usage } = proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue));
     return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
   }
   if (value === undefined) throw new Error(noTarget('external'));
-  const { replicas, usage } = withErrorPrefix(`failed to get external metric ${metric.name}`, () =>
-    proposeForValue(view, totalIn(fetched, unable), milliOf(value)),
-  );
+  const { replicas, usage } = proposeForValue(view, totalIn(fetched, unable), milliOf(value));
   return { replicas, name: withSelector(metric), status: statusWith({ value: amount(usage) }) };
 }
 
@@ -174,6 +168,8 @@ interface Source {
   readonly reason: string;
   /** names the metric in the error `failed to get … metric value` */
   readonly what: string;
+  /** names it again, in a second `failed to get …` of that error */
+  readonly step?: string;
   readonly selector?: MetricIdentifier['selector'];
   calculate(): MetricProposal;
 }
@@ -196,12 +192,14 @@ function sourceOf(view: PodsView, spec: MetricSpec, fetched: FetchedMetric, name
   if (type === 'Object' && object) {
     const { selector } = object.metric;
     const calculate = (): MetricProposal => ofObject(view, object, fetched, namespace);
-    return { reason: 'FailedGetObjectMetric', what: 'object', selector, calculate };
+    const step = object.target.type === 'AverageValue' ? `${object.metric.name} object metric` : undefined;
+    return { reason: 'FailedGetObjectMetric', what: 'object', step, selector, calculate };
   }
   if (type !== 'External' || !external) return undefined;
   const what = `${external.metric.name} external`;
   const calculate = (): MetricProposal => ofExternal(view, external, fetched, namespace);
-  return { reason: 'FailedGetExternalMetric', what, selector: external.metric.selector, calculate };
+  const step = external.target.averageValue ? `${what} metric` : `external metric ${external.metric.name}`;
+  return { reason: 'FailedGetExternalMetric', what, step, selector: external.metric.selector, calculate };
 }
 
 /** Returns the proposal of one metric, or why there is none. */
@@ -221,6 +219,7 @@ export function metricOutcome(
     return source.calculate();
   } catch (error) {
     const why = messageOf(error);
-    return { reason: source.reason, why, error: `failed to get ${source.what} metric value: ${why}` };
+    const cause = source.step ? `failed to get ${source.step}: ${why}` : why;
+    return { reason: source.reason, why, error: `failed to get ${source.what} metric value: ${cause}` };
   }
 }

@@ -232,3 +232,12 @@ void t.test('an autoscaler scales up from zero only if it scaled to zero itself,
   t.hasStrict(reasonsOf(afterRescale(busy, planAutoscaler(busy), undefined)), { ScaledToZero: 'NotScaledToZero' });
   t.end();
 });
+
+void t.test('the event of a failed external metric has only the cause, and the summary adds the step', (t) => {
+  const spec = { type: 'External', external: { metric: { name: 'q' }, target: { type: 'Value', value: '1' } } };
+  const view = viewOf({ wanted: 1, spec: { metrics: [spec] } });
+  const [own, summary] = planAutoscaler({ ...view, metrics: new Map([[spec, { error: 'down' }]]) }).events;
+  t.match(own?.message, /^unable to get external metric \S+: down$/);
+  t.match(summary?.message, /metric value: failed to get external metric q: unable to get/);
+  t.end();
+});
