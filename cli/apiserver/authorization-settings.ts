@@ -61,7 +61,7 @@ function modesFrom(values: FlagValues): AuthorizerSetting[] {
   });
 }
 
-/** A file that is cut off between two authorizers is still valid, but would lock out the users of RBAC. */
+/** A reload may remove only webhooks. A half-written file can be valid but lack RBAC, which would lock users out. */
 function checkChange(changed: readonly AuthorizerSetting[], initial: readonly AuthorizerSetting[]): void {
   const lost = initial.find(({ type }) => type !== 'Webhook' && !changed.some((each) => each.type === type));
   if (lost !== undefined) throw new Error(`authorizers: removing the type ${lost.type} needs a restart`);

@@ -64,7 +64,7 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('without --keep, a new backup replaces only the oldest of a long history', async (t) => {
+void t.test('without --keep, each run deletes at most one old backup', async (t) => {
   const url = (await oneMember(t)).clientUrl(0);
   const to = join(directory, 'history');
   mkdirSync(to);
@@ -209,7 +209,7 @@ void t.test('a schedule does not recreate the folder of a moved project', async 
     once: false,
     signal: abort.signal,
   });
-  t.ok(existsSync(`${project}-moved/backups`), 'it recreates its own folder');
+  t.ok(existsSync(`${project}-moved/backups`), 'the backup folder was recreated before the project moved');
   t.notOk(existsSync(project));
   t.match(said[2], /backup failed.*project was moved or deleted/);
 });

@@ -9,7 +9,7 @@ export interface Flag {
   readonly name: string;
   /**
    * `number` is an integer, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string
-   * such as `5s` or `100ms`. `FlagValues` returns both in milliseconds
+   * such as `5s` or `100ms`. `FlagValues` returns `ms` and `duration` values in milliseconds
    */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;

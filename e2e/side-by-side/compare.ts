@@ -12,16 +12,11 @@ export interface Comparison {
 }
 
 const pollMs = 500;
-/**
- * a state that is unchanged for this long counts as settled. It is long enough for Jobs, and for controllers that wait
- * a second before they act
- */
+/** A state counts as settled if it is unchanged for this long. Some controllers wait a second before they act. */
 const quietMs = 3_000;
 const timeoutMs = 60_000;
 
-/**
- * Waits until both clusters are settled and equal, except for `known` differences. Returns the remaining differences.
- */
+/** Waits until both clusters are settled and have only `known` differences. Returns all differences. */
 async function settle(clusters: readonly [MixedCluster, MixedCluster], known: readonly string[]): Promise<string[]> {
   const read = (): Promise<State[]> => Promise.all(clusters.map(({ admin }) => settledState(admin, namespace)));
   const endMs = systemClock.monotonicMs() + timeoutMs;

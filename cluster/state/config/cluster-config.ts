@@ -199,7 +199,7 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
 /** True if an entry (a top-level key and all text up to the next key) clearly has nothing to do with `dataDir`. */
 function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
   const [, key = '', colon] = /^["']?(\w*)[\w"'-]*(:)?/.exec(entry) ?? [];
-  // a key that resembles no known key, such as `folder`, may be meant as dataDir, unless the file also has dataDir
+  // if the file has no dataDir, an unknown key such as `folder` may be an attempt to set it
   const isOtherKey = closest(key, Object.keys(configSchema)) !== undefined || (hasDataDir && colon !== undefined);
   // a second YAML document or a merge conflict could affect any key, including dataDir
   const isUncertain = /data.?dir|^---|^<<</im.test(entry);

@@ -11,8 +11,8 @@ import { nodeDownCause } from './pod-causes.ts';
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * Used for two limits: a deletion is reported as slow while more than this time remains of its grace period, and as
- * stuck once it is overdue by this time.
+ * A terminating pod is reported as slow if more than this time remains of its grace period.
+ * A deletion that waits for a finalizer counts as stuck after this time.
  */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';
@@ -43,7 +43,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     const users = abbreviatedList(cluster.usersOf(object));
     return warning(
       `${effect}: pods still use it`,
-      `It is kept while pods mount it: ${users || 'this includes finished pods'}.`,
+      users ? `It is kept while pods mount it: ${users}.` : 'It is kept while any pod mounts it, even a finished pod.',
       'Delete those pods, or their workload.',
       more,
     );
@@ -74,7 +74,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
   return bad(
     what,
     why,
-    guess(`That controller is stuck or gone. Only if it is gone, skip its clean-up: \`${patch}\`.`),
+    guess(`That controller is stuck or gone. If you are sure that it is gone, skip its clean-up: \`${patch}\`.`),
     more,
   );
 }

@@ -36,7 +36,7 @@ export function grantAdvice({ cluster }: Suspect, line: string): string | undefi
       : listOf<RoleBinding>(cluster, 'rolebindings.rbac.authorization.k8s.io', namespace)),
   ].find(grants);
   if (granting !== undefined)
-    return `Wait until the container runs again, because the binding ${nameOf(granting)} grants this now.`;
+    return `The binding ${nameOf(granting)} grants this now. Wait for the container to restart.`;
   return line.includes('at the cluster scope')
     ? 'Grant that with a ClusterRole and a ClusterRoleBinding. A RoleBinding covers only one namespace.'
     : `Grant that with a Role and a RoleBinding${namespace === undefined ? '' : ` in ${namespace}`}.`;
