@@ -174,7 +174,8 @@ export async function up(options: UpOptions): Promise<void> {
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
   const running = await withClusterFolder(place, start, print, timeoutMs);
   const { cluster, interrupted, ranBefore, isBalancerNew, faults } = running;
-  if (faults === undefined) process.exit(0);
+  // Ctrl-C is the normal end in the foreground, but with --detach, exit code 0 must mean that the cluster is ready
+  if (faults === undefined) process.exit(options.detach === true ? 130 : 0);
   const { layout } = cluster;
   print(greeting(layout, systemClock.monotonicMs() - began, isBalancerNew));
   const hint = await switchHint(layout);

@@ -113,15 +113,21 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     },
   );
 
-  await t.test('Ctrl-C during the start stops all started processes', async (t) => {
-    const up = new Foreground(upArguments);
-    t.teardown(() => up.stop('SIGKILL'));
-    for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status())) await pause(10);
-    const pids = pidsOf(await cluster.status());
-    t.equal(await up.stop('SIGINT'), 0);
-    t.strictSame(leftOf(pids), []);
-    t.strictSame(pidsOf(await cluster.status()), []);
-  });
+  for (const { flags, code } of [
+    { flags: [], code: 0 },
+    { flags: ['--detach'], code: 130 },
+  ]) {
+    await t.test(`Ctrl-C during the start stops all started processes, and exits with ${code}`, async (t) => {
+      const up = new Foreground([...upArguments, ...flags]);
+      t.teardown(() => up.stop('SIGKILL'));
+      for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status()))
+        await pause(10);
+      const pids = pidsOf(await cluster.status());
+      t.equal(await up.stop('SIGINT'), code);
+      t.strictSame(leftOf(pids), []);
+      t.strictSame(pidsOf(await cluster.status()), []);
+    });
+  }
 
   await t.test('`up` in the foreground exits when another command stops the cluster', async (t) => {
     const up = new Foreground(upArguments);
