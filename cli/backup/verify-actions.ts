@@ -94,7 +94,7 @@ function show(
 function refusalFault({ name, directory, refusal }: Target, report: VerifyReport): Fault[] {
   const why = refusal?.(report);
   if (why === undefined) return [];
-  const what = `${why}, so it will not start. Replace it with \`kuorum replace ${name}\``;
+  const what = `${why}, so it will not start. Replace it with \`kuorum replace ${name}\`, or run \`kuorum recover\` if no majority is sound`;
   return [{ file: directory, what }];
 }
 

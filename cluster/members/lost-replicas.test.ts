@@ -134,3 +134,15 @@ void t.test('replicas that a recovery has removed can be replaced only if they a
     if (i > 0) t.throws(() => checkDamage(layout), /none can be replaced/);
   }
 });
+
+void t.test('replicas with foreign data can be replaced only if they are a minority', async (t) => {
+  const layout = newCluster(t);
+  begin(layout, 1, 2, 3);
+  for (const dir of [layout.runDir, layout.logDir]) mkdirSync(dir, { recursive: true });
+  for (const [i, repair] of ['kuorum replace replica-1', 'kuorum recover'].entries()) {
+    const name = `replica-${i + 1}`;
+    writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify({ pid: process.pid, started: 'earlier' }));
+    writeFileSync(logFileOf(layout, name), 'kuorum: the member has been permanently removed from the cluster\n');
+    t.equal(damageOf(layout, 'replica-1')?.repair, repair);
+  }
+});

@@ -105,13 +105,20 @@ export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
   return `${name} was not started, because it has lost its data (expected in ${dir}). ${advice}`;
 }
 
+/** True if the replica's last start was refused, because its data is that of a removed member or another cluster. */
+function hasForeignData(layout: Layout, replica: string): boolean {
+  const reason = replicaRoles(layout)[replica] === undefined ? stopReasonOf(layout, replica) : undefined;
+  return /has been permanently removed|holds data of (cluster|member)/.test(reason ?? '');
+}
+
 /** Returns the command that repairs a damaged replica. Undefined if its next start repairs it automatically. */
 export function repairOf(layout: Layout, replica: string): string | undefined {
   const damages = damagesOf(layout);
-  const broken = Object.keys(damages);
   const voters = votersOf(layout);
+  const broken = voters.filter((name) => name in damages || hasForeignData(layout, name));
   if (costsMajority(broken, voters)) return broken.length < voters.length ? 'kuorum recover' : 'kuorum restore FILE';
-  return canHeal(layout) && damages[replica] !== removedByRecovery ? undefined : `kuorum replace ${replica}`;
+  const isHealable = replica in damages && damages[replica] !== removedByRecovery;
+  return canHeal(layout) && isHealable ? undefined : `kuorum replace ${replica}`;
 }
 
 /**
@@ -120,10 +127,8 @@ export function repairOf(layout: Layout, replica: string): string | undefined {
  */
 export function damageOf(layout: Layout, replica: string): { cause: string; repair: string | null } | null {
   const cause = damagesOf(layout)[replica];
-  if (cause !== undefined) return { cause, repair: repairOf(layout, replica) ?? null };
-  const reason = replicaRoles(layout)[replica] === undefined ? stopReasonOf(layout, replica) : undefined;
-  const isForeign = /has been permanently removed|holds data of (cluster|member)/.test(reason ?? '');
-  return isForeign ? { cause: 'its data is not that of a current member', repair: `kuorum replace ${replica}` } : null;
+  if (cause === undefined && !hasForeignData(layout, replica)) return null;
+  return { cause: cause ?? 'its data is not that of a current member', repair: repairOf(layout, replica) ?? null };
 }
 
 /** Throws if so many replicas are damaged that none can be replaced. `startError` has the details for a single one. */

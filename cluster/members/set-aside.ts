@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { copyFolder, hasContent, moveFolder } from '../../base/files/data-folder.ts';
 
@@ -23,6 +24,10 @@ export function setAside(dir: string, why: string): string | undefined {
 
 /** Backs up a member's data before a recovery changes it, so that a failed recovery loses nothing. */
 export function keepCopy(dir: string, say: ReportProgress): void {
+  for (const name of readdirSync(dirname(dir))) {
+    const isUnfinished = name.startsWith(`${basename(dir)}.before-recover-`) && name.endsWith('.partial');
+    if (isUnfinished) rmSync(join(dirname(dir), name), { recursive: true });
+  }
   const copy = pathBeside(dir, 'before-recover');
   copyFolder(dir, `${copy}.partial`);
   moveFolder(`${copy}.partial`, copy);
