@@ -72,7 +72,7 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
   const candidates = only ? [...only.names].flatMap((name) => view.nodeNamed(name) ?? []) : view.nodes;
   const nominated = options.nominated && candidates.find(({ name }) => name === options.nominated);
   if (nominated && filter.refusal(nominated) === undefined)
-    return { nodes: [filter.changed(nominated)], reasons: new Map(), plugins: new Set() };
+    return { nodes: [nominated], reasons: new Map(), plugins: new Set() };
   const enough = feasibleNodesToFind(candidates.length, options.percentageOfNodesToScore);
   const nodes: NodeInfo[] = [];
   const reasons = new Map<string, number>();
@@ -81,7 +81,7 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
     const node = candidates[((options.startAt ?? 0) + i) % candidates.length] as NodeInfo;
     const refusal = filter.refusal(node);
     if (refusal === undefined) {
-      nodes.push(filter.changed(node));
+      nodes.push(node);
       continue;
     }
     plugins.add(refusal.plugin.name);

@@ -1,3 +1,4 @@
+import { grouped } from '../../base/grouped.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.ts';
 import { NodePods } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
@@ -25,10 +26,12 @@ export class PodFilter {
   readonly general: Refusal | undefined;
   /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();
+  /** nominated pods, by the name of their node */
+  readonly #expected: ReadonlyMap<string, readonly Nomination[]>;
 
   /**
    * `expected` are the pods that are nominated to a node but not yet bound. They may never be bound, so a node must
-   * pass the filters both with and without them.
+   * pass the filters both with and without its own. They do not affect other nodes.
    */
   constructor(
     pod: PodInfo,
@@ -36,23 +39,15 @@ export class PodFilter {
     expected: readonly Nomination[] = [],
     plugins: readonly FilterPlugin[] = filterPlugins,
   ) {
-    const prepare = (some: readonly FilterPlugin[]): PreparedPlugin[] =>
-      some
-        .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
-        .filter(({ state }) => state !== undefined);
-    this.#prepared = prepare(plugins);
+    this.#prepared = plugins
+      .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
+      .filter(({ state }) => state !== undefined);
     this.general = this.#generalRefusal();
-    for (const { info, node: name } of expected) {
-      const node = view.nodeNamed(name);
-      if (node) this.add(node, info);
-    }
-    // plugins that depend on other pods must also pass without the nominated pods, so give them a second state
-    if (expected.length > 0)
-      this.#prepared = [...this.#prepared, ...prepare(plugins.filter((plugin) => plugin.update !== undefined))];
+    this.#expected = grouped(expected, ({ node }) => node);
   }
 
   /** Returns the node with the hypothetical changes to its pods. */
-  changed(node: NodeInfo): NodeInfo {
+  #current(node: NodeInfo): NodeInfo {
     return this.#changed.size === 0 ? node : (this.#changed.get(node.name) ?? node);
   }
 
@@ -82,22 +77,35 @@ export class PodFilter {
   /** Runs the plugins on the node, and returns the first refusal, if any. `among` selects the plugins; default: all. */
   refusal(node: NodeInfo, among?: (plugin: FilterPlugin) => boolean): Refusal | undefined {
     if (this.general && (among?.(this.general.plugin) ?? true)) return this.general;
-    const found = this.changed(node);
-    for (const { plugin, state } of this.#prepared) {
-      if (among && !among(plugin)) continue;
-      const reasons = plugin.filter(state, found);
-      if (reasons !== undefined) return { plugin, reasons: typeof reasons === 'string' ? [reasons] : reasons };
-    }
-    return undefined;
+    return this.#check(node, (found) => {
+      for (const { plugin, state } of this.#prepared) {
+        if (among && !among(plugin)) continue;
+        const reasons = plugin.filter(state, found);
+        if (reasons !== undefined) return { plugin, reasons: typeof reasons === 'string' ? [reasons] : reasons };
+      }
+      return undefined;
+    });
   }
 
   /** True if the node's first refusal is one that no eviction changes: Kubernetes' UnschedulableAndUnresolvable. */
   isUnresolvable(node: NodeInfo): boolean {
     if (this.general) return true;
-    const found = this.changed(node);
-    const first = this.#prepared.find(({ plugin, state }) => plugin.filter(state, found) !== undefined);
-    if (first === undefined) return false;
-    return !looksAtPods(first.plugin) || first.plugin.isUnresolvable?.(first.state, found) === true;
+    const verdict = this.#check(node, (found) => {
+      const first = this.#prepared.find(({ plugin, state }) => plugin.filter(state, found) !== undefined);
+      return first && (!looksAtPods(first.plugin) || first.plugin.isUnresolvable?.(first.state, found) === true);
+    });
+    return verdict === true;
+  }
+
+  /** Calls `judge` on the node with its nominated pods and, if that returns undefined, without them. */
+  #check<T>(node: NodeInfo, judge: (node: NodeInfo) => T | undefined): T | undefined {
+    const expected = this.#expected.get(node.name);
+    if (expected === undefined) return judge(this.#current(node));
+    const absent = expected.filter(({ info }) => !node.pods.has(info.pod.metadata?.uid ?? ''));
+    for (const { info } of absent) this.add(node, info);
+    const verdict = judge(this.#current(node));
+    for (const { info } of absent) this.remove(node, info);
+    return verdict ?? judge(this.#current(node));
   }
 
   #generalRefusal(): Refusal | undefined {

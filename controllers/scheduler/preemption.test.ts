@@ -3,7 +3,7 @@ import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import { seededRandom } from '../../base/random.ts';
 import { podGroups } from '../../client/resources.ts';
-import { chooseNode } from './choose-node.ts';
+import { chooseNode, feasibleNodes } from './choose-node.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
 import { Nominations } from './nominations.ts';
 import { podInfoOf } from './cache/pod-info.ts';
@@ -114,6 +114,26 @@ const cases: Readonly<Record<string, Case>> = {
     placed: { a: [pod('kept', { cpu: '4' })], b: [pod('free', { cpu: '4', priority: 50 })] },
     budgets: [budget('kept', 0, { disruptedPods: { kept: '2026-01-01T00:00:00Z' } })],
     expected: 'a: kept',
+  },
+  'no disruption budget protects a pod without labels': {
+    placed: {
+      a: [
+        { ...pod('bare', { cpu: '2' }), metadata: { name: 'bare', uid: 'bare', namespace: 'default' } },
+        pod('free', { cpu: '2', priority: 50 }),
+      ],
+    },
+    budgets: [
+      { ...budget('rest', 0), spec: { selector: { matchExpressions: [{ key: 'app', operator: 'DoesNotExist' }] } } },
+    ],
+    expected: 'a: bare',
+  },
+  'a pod that violates one disruption budget does not use up later ones': {
+    placed: { a: [pod('kept', { priority: 2 }), pod('free', { priority: 1 }), pod('least')] },
+    budgets: [
+      budget('kept', 0),
+      { ...budget('all', 2), spec: { selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } } },
+    ],
+    expected: 'a: least',
   },
   'violates a disruption budget if there is no other choice': {
     placed: { a: [pod('kept', { cpu: '4' })] },
@@ -237,4 +257,23 @@ void t.test('a pod that is only nominated does not satisfy required pod affinity
   const options = { random: seededRandom(1), expected: [{ info: podInfoOf(pod('noisy')), node: 'a' }] };
   t.equal(chooseNode(follower, cacheOf({ a: [] }), options).node?.name, undefined);
   t.equal(chooseNode(follower, cacheOf({ a: [pod('bound', { app: 'noisy' })] }), options).node?.name, 'a');
+});
+
+void t.test('a nominated pod does not lower the score of its node', async (t) => {
+  const expected = [{ info: podInfoOf(important({ cpu: '3' })), node: 'a' }];
+  const cache = cacheOf({ a: [], b: [pod('there')] });
+  t.equal(chooseNode(podInfoOf(pod('next')), cache, { random: seededRandom(1), expected }).node?.name, 'a');
+});
+
+void t.test('anti-affinity to a nominated pod rules out its node, but not the rest of its zone', async (t) => {
+  const cache = cacheOf({});
+  for (const name of ['a', 'b']) cache.setNode({ ...node(name), metadata: { name, labels: { zone: 'z' } } });
+  const term = { topologyKey: 'zone', labelSelector: { matchLabels: { app: 'noisy' } } };
+  const spec = { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
+  const options = { random: seededRandom(1), expected: [{ info: podInfoOf(pod('noisy')), node: 'a' }] };
+  const { nodes } = feasibleNodes(podInfoOf(pod('quiet', { spec })), cache, options);
+  t.strictSame(
+    nodes.map(({ name }) => name),
+    ['b'],
+  );
 });

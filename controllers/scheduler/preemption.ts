@@ -134,7 +134,7 @@ export function preemptionCandidates(
   const found: Candidate[] = [];
   let isHarmless = false;
   for (let i = 0; i < nodes.length && !(found.length >= enough && isHarmless); i++) {
-    const node = filter.changed(nodes[(startAt + i) % nodes.length] as NodeInfo);
+    const node = nodes[(startAt + i) % nodes.length] as NodeInfo;
     const outcome = victimsOn(node, pod.pod, filter, view, budgets);
     if (typeof outcome === 'object' && 'victims' in outcome) {
       found.push(outcome);

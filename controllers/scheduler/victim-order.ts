@@ -66,14 +66,13 @@ export function budgetViolations(
   }));
   const isViolating = ({ metadata }: Pod): boolean => {
     const { name = '', namespace, labels = {} } = metadata ?? {};
-    let violates = false;
-    for (const budget of left) {
+    // like Kubernetes, skip pods without labels, and stop at the first violated budget
+    if (Object.keys(labels).length === 0) return false;
+    return left.some((budget) => {
       const covers = budget.namespace === namespace && !budget.selector.empty && budget.selector.matches(labels);
       // the budget has already counted pods that are being evicted
-      if (!covers || name in budget.disrupted) continue;
-      if (--budget.allowed < 0) violates = true;
-    }
-    return violates;
+      return covers && !Object.hasOwn(budget.disrupted, name) && --budget.allowed < 0;
+    });
   };
   const violations = new Map<Victim, number>();
   for (const victim of victims) {
