@@ -4,7 +4,7 @@ import { errorText } from '../meta/field-error.ts';
 import { structOf, typeNode, type TypeNode } from '../schema/schema.ts';
 import { allKinds } from './all-kinds.ts';
 import { completeObject, errorsOfNew, gvkOf, meta, podWith, type Json } from './testing/complete-object.ts';
-import { validateStatusUpdate, validateUpdate } from './validate.ts';
+import { validateStatusUpdate, validateSubresourceUpdate, validateUpdate } from './validate.ts';
 
 const depthMax = 8;
 
@@ -46,4 +46,21 @@ void t.test('a stored fault does not hide a new one', async (t) => {
   const changed = podWith({ hostname: 'Not valid', containers: [{ name: 'c', image: ' i' }], subdomain: 'a' });
   const fields = validateUpdate(gvkOf('Pod'), changed, old).map(({ field }) => field);
   t.strictSame(fields, ['spec.containers[0].image', 'spec']);
+});
+
+void t.test('a pod with a stored fault can be resized and debugged, but not changed otherwise', async (t) => {
+  const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+  const podOf = (cpu: string, more: Json = {}): Json =>
+    podWith({
+      initContainers: [{ name: 'init', image: 'i', resizePolicy }],
+      containers: [{ name: 'c', image: 'i', resources: { requests: { cpu } } }],
+      ...more,
+    });
+  const refused = (subresource: string, pod: Json): string[] =>
+    validateSubresourceUpdate(gvkOf('Pod'), subresource, pod, podOf('1')).map(({ field }) => field);
+  const debugged = (name: string): Json => podOf('1', { ephemeralContainers: [{ name, image: 'i' }] });
+  t.strictSame(refused('resize', podOf('2')), []);
+  t.strictSame(refused('resize', podOf('2', { hostname: 'a' })), ['spec']);
+  t.strictSame(refused('ephemeralcontainers', debugged('debug')), []);
+  t.strictSame(refused('ephemeralcontainers', debugged('c')), ['spec.ephemeralContainers[0].name']);
 });

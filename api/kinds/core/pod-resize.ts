@@ -1,6 +1,6 @@
 import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, newErrors, type FieldError } from '../../meta/field-error.ts';
 import { qosClassOf } from '../../pods/qos-class.ts';
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.ts';
 import { mirrorAnnotation } from '../../validation/pod-annotations.ts';
@@ -90,7 +90,7 @@ export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
     return [forbidden('[]', 'static pods cannot be resized')];
   }
   if (old.os?.name === 'windows') return [forbidden('[]', 'windows pods cannot be resized')];
-  const errors = validatePod(pod).filter((error) => !error.field.startsWith('metadata.'));
+  const errors = newErrors(validatePod(pod), validatePod(oldPod)).filter(({ field }) => !field.startsWith('metadata.'));
   if ((oldPod.status?.qosClass ?? qosClassOf(oldPod)) !== qosClassOf(pod)) {
     const shown = pod.status?.qosClass ?? '';
     errors.push(invalid('spec', shown, 'Pod QOS Class may not change as a result of resizing'));

@@ -1,6 +1,6 @@
 import { clone } from '../../meta/clone.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
-import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, newErrors, type FieldError } from '../../meta/field-error.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -208,7 +208,7 @@ export function validateEphemeralContainersUpdate(pod: Pod, oldPod: Pod): FieldE
   const at = 'spec.ephemeralContainers';
   const now = new Map((pod.spec?.ephemeralContainers ?? []).map((c) => [c.name, c]));
   const errors = [
-    ...withoutMetadata(validatePod(pod)),
+    ...withoutMetadata(newErrors(validatePod(pod), validatePod(oldPod))),
     ...validatePodAnnotationsUpdate(pod.metadata?.annotations, oldPod.metadata?.annotations),
   ];
   for (const before of oldPod.spec?.ephemeralContainers ?? []) {
