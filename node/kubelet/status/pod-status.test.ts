@@ -255,6 +255,11 @@ void t.test('a completed init container keeps its status after it is removed fro
   t.strictSame(statusOf({ ...pod(inits), status }, found('c', running)), status);
   const lost = statusOf({ ...pod(inits), status });
   t.ok(lost.initContainerStatuses?.[0]?.state?.waiting, 'unless it must run again');
+  const failing = record();
+  failing.waiting.set('i1', { reason: 'ErrImagePull', message: '', retryAtMs: nowMs });
+  const inNewSandbox = observed([found('c', exited, { sandboxId: 'earlier' })]);
+  const stuck = podStatus({ ...common, pod: { ...pod(inits), status }, observed: inNewSandbox, record: failing });
+  t.equal(stuck.initContainerStatuses?.[0]?.state?.waiting?.reason, 'ErrImagePull', 'or cannot start again');
 });
 
 void t.test('the Ready condition lists unready containers in start order', async (t) => {
