@@ -10,6 +10,9 @@ void t.test('an archive is deleted once each of its names was loaded again or re
   const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir });
   for (const tag of ['app:1', 'app:2']) await shareArchive(layout, `${dataDir}/app.tar`, [tag, 'app:latest']);
   t.equal(archivesOf(layout).length, 2);
+  const before = archivesOf(layout);
+  forgetArchives(layout, ['app:1'], 0);
+  t.strictSame(archivesOf(layout), before, 'an older archive of another machine replaces nothing');
   forgetArchives(layout, ['app:1']);
   t.strictSame(
     archivesOf(layout).map(({ names }) => names),

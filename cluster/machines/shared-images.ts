@@ -59,9 +59,9 @@ export const archivesOf = (layout: Layout): Archive[] =>
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
 
-/** Stops offering these image names, and deletes each archive that has no other name left. */
-export function forgetArchives(layout: Layout, forgotten: readonly string[]): void {
-  for (const archive of archivesOf(layout)) {
+/** Removes these image names from the archives loaded up to `upToMs`, and deletes archives with no name left. */
+export function forgetArchives(layout: Layout, forgotten: readonly string[], upToMs = Infinity): void {
+  for (const archive of archivesOf(layout).filter(({ atMs }) => atMs <= upToMs)) {
     const names = archive.names.filter((name) => !forgotten.includes(name));
     const record = fileOf(layout, archive.id, 'json');
     if (names.length === 0)
@@ -71,7 +71,7 @@ export function forgetArchives(layout: Layout, forgotten: readonly string[]): vo
 }
 
 function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
-  forgetArchives(layout, names);
+  forgetArchives(layout, names, atMs);
   const loaded = loadedAt(layout);
   for (const name of names) loaded.set(name, Math.max(atMs, loaded.get(name) ?? 0));
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
