@@ -71,10 +71,12 @@ export function matchingVolume(
   { node, reservedOnly = false, taken }: MatchOptions = {},
 ): PersistentVolume | undefined {
   const selector = matcherOfSelector(claim.spec?.selector ?? {});
-  const fits = (volume: PersistentVolume): boolean =>
-    taken?.has(volume.metadata?.name ?? '') !== true && volumeMismatch(volume, claim) === undefined;
+  const fits = (volume: PersistentVolume, wanted = claim): boolean =>
+    taken?.has(volume.metadata?.name ?? '') !== true && volumeMismatch(volume, wanted) === undefined;
   const isInReach = (volume: PersistentVolume): boolean => node === undefined || isVolumeReachable(volume, node);
-  const reserved = volumes.find((volume) => isVolumeFor(volume, claim) && fits(volume));
+  // like kube-scheduler, the scheduler ignores the access modes of a reserved volume
+  const reserving = node ? { ...claim, spec: { ...claim.spec, accessModes: [] } } : claim;
+  const reserved = volumes.find((volume) => isVolumeFor(volume, claim) && fits(volume, reserving));
   // a claim with a reserved volume never gets another one, even if the node cannot reach the reserved one
   if (reserved !== undefined) return isInReach(reserved) ? reserved : undefined;
   if (reservedOnly) return undefined;

@@ -267,6 +267,8 @@ void t.test('a reserved volume needs the access modes of its claim, but not the 
   const reserved = view([volume('v', { claimRef: ref(), storageClassName: 'now' })]);
   t.equal(planClaim(claim({ accessModes: ['ReadWriteMany'] }), reserved).claim?.status?.phase, 'Pending');
   t.equal(planClaim(claim(), reserved).claim?.status?.phase, 'Bound');
+  const shared = claim({ accessModes: ['ReadWriteMany'] });
+  t.ok(matchingVolume(shared, [volume('v', { claimRef: ref() })], { node: {} }), 'the scheduler ignores the modes');
   t.end();
 });
 
