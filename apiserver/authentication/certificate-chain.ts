@@ -1,14 +1,18 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate } from 'node:tls';
+import { memoized } from '../../base/memoized.ts';
 
 /** The maximum length of the chain from a client certificate to its CA. */
 const chainLengthMax = 8;
 
 const pemBlock = /-----BEGIN CERTIFICATE-----[^]*?-----END CERTIFICATE-----/g;
 
-/** Returns the certificates in a CA bundle. */
-export const authoritiesOf = (pem: string): X509Certificate[] =>
-  (pem.match(pemBlock) ?? []).map((block) => new X509Certificate(block));
+const cachedBundlesMax = 8;
+
+/** Returns the certificates in a CA bundle. They are cached, because each new connection needs them. */
+export const authoritiesOf = memoized(cachedBundlesMax, (pem: string): readonly X509Certificate[] =>
+  (pem.match(pemBlock) ?? []).map((block) => new X509Certificate(block)),
+);
 
 const signedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
