@@ -13,6 +13,7 @@ import { Findings } from './report.ts';
 import type { Violation } from './report.ts';
 import { Refusals } from './refusals.ts';
 import { checkSerializable } from './linearizability/serializable.ts';
+import { sightingsIn } from './sightings.ts';
 import { Timeline } from './timeline.ts';
 import { checkWatches } from './watches/watch.ts';
 import type { WatchOptions } from './watches/watch.ts';
@@ -66,9 +67,11 @@ export function checkHistory(history: History, options: CheckOptions = {}): Repo
   const timeline = new Timeline(history.initial);
   const known = fill(timeline, history, findings);
   const leases = new LeaseTimes(history);
+  const sightings = sightingsIn(history.operations, history.watches);
   let claims: Claims = new Map();
-  if (known) claims = new ByRevision(timeline, history.operations, findings).check(history.operations, leases);
-  new Refusals(history, leases, findings).check(history.operations);
+  if (known)
+    claims = new ByRevision(timeline, history.operations, findings).check(history.operations, leases, sightings);
+  new Refusals(history, leases, sightings, findings).check(history.operations);
   const search = runSearch(history, options, findings, known);
   if (known) {
     checkLeaseLives(history, timeline, findings);

@@ -1,10 +1,10 @@
 import { addToGroup } from '../base/grouped.ts';
-import { partitionPoint } from '../base/partition-point.ts';
 import { describeOperation } from './describe.ts';
 import type { Findings } from './report.ts';
 import { noLease } from './history.ts';
-import type { History, LeaseName, Operation, Request, StateError } from './history.ts';
+import type { History, LeaseName, Operation, Request, Result, StateError } from './history.ts';
 import type { LeaseTimes } from './lease-times.ts';
+import type { Sightings } from './sightings.ts';
 
 /**
  * Checks responses that depend on compactions or leases, such as the error "compacted". The revision-based checks track
@@ -20,12 +20,9 @@ export class Refusals {
   readonly #compactedByOthers: boolean;
   /** the leases that already had keys when the history began */
   readonly #old: ReadonlySet<LeaseName>;
-  /**
-   * for each response with a revision, in order of arrival: its time, and the highest revision in any response so far
-   */
-  readonly #answered: readonly { readonly time: number; readonly revision: number }[];
+  readonly #sightings: Sightings;
 
-  constructor(history: History, leases: LeaseTimes, findings: Findings) {
+  constructor(history: History, leases: LeaseTimes, sightings: Sightings, findings: Findings) {
     this.#leases = leases;
     this.#findings = findings;
     this.#compacts = history.operations.filter(
@@ -39,7 +36,7 @@ export class Refusals {
       if (request.kind === 'lease-revoke' && isPossible(outcome.status))
         addToGroup(this.#revokes, request.lease, operation);
     }
-    this.#answered = answeredRevisions(history.operations);
+    this.#sightings = sightings;
   }
 
   check(operations: readonly Operation[]): void {
@@ -50,7 +47,7 @@ export class Refusals {
         this.#report(checker, operation, this.#refused(operation, outcome.error));
       } else if (outcome.status === 'ok') {
         this.#report('Linearizable', operation, this.#compaction(operation));
-        this.#report('Lease', operation, this.#lease(operation));
+        this.#report('Lease', operation, this.#lease(operation, outcome.response));
       }
     }
   }
@@ -76,7 +73,7 @@ export class Refusals {
       }
       case 'future-revision': {
         if (request.kind === 'range' && request.serializable === true) return undefined; // the member may lag
-        const known = this.#knownAt(operation.call);
+        const known = this.#sightings.highestBefore(operation.call)?.revision ?? 0;
         return revisions.every((r) => r <= known)
           ? `refused as a future revision, though an earlier response already had revision ${known}`
           : undefined;
@@ -120,16 +117,16 @@ export class Refusals {
     return undefined;
   }
 
-  #lease(operation: Operation): string | undefined {
-    const { request, outcome } = operation;
-    const isGone =
-      outcome.status === 'ok' && outcome.response.kind === 'lease-keep-alive' && outcome.response.ttlSeconds <= 0;
-    if (request.kind === 'lease-keep-alive' && isGone) {
+  #lease(operation: Operation, result: Result): string | undefined {
+    const { request } = operation;
+    if (result.kind === 'lease-grant' && this.#certainlyAlive(result.lease, operation))
+      return `lease ${result.lease} was granted again while it existed`;
+    if (request.kind === 'lease-keep-alive' && result.kind === 'lease-keep-alive' && result.ttlSeconds <= 0) {
       return this.#certainlyAlive(request.lease, operation)
         ? `lease ${request.lease} is reported as gone, but existed during the whole call`
         : undefined;
     }
-    for (const lease of request.kind === 'txn' ? [] : leasesUsed(request)) {
+    for (const lease of leasesNeeded(request, result)) {
       const text = this.#certainlyGone(lease, operation);
       if (text !== undefined) return text;
     }
@@ -140,10 +137,7 @@ export class Refusals {
   #certainlyAlive(lease: LeaseName, operation: Operation): boolean {
     const end = operation.return ?? Infinity;
     if (this.#revokes.get(lease)?.some((revoke) => revoke.call <= end && revoke !== operation)) return false;
-    const grants = this.#leases.of(lease);
-    return (
-      grants.length === 1 && grants.every((grant) => isOver(grant.operation, operation) && grant.endEarliest > end)
-    );
+    return this.#leases.of(lease).some((grant) => isOver(grant.operation, operation) && grant.endEarliest > end);
   }
 
   #certainlyGone(lease: LeaseName, operation: Operation): string | undefined {
@@ -154,11 +148,6 @@ export class Refusals {
     const revoke = this.#revokes.get(lease)?.find((r) => r !== operation && isOver(r, operation));
     if (revoke === undefined || grants.length > 1) return undefined;
     return `lease ${lease} was revoked before (#${revoke.id})`;
-  }
-
-  #knownAt(time: number): number {
-    const answeredBefore = partitionPoint(this.#answered, (answer) => answer.time < time);
-    return this.#answered[answeredBefore - 1]?.revision ?? 0;
   }
 }
 
@@ -180,16 +169,10 @@ function leasesUsed(request: Request): LeaseName[] {
   return request.kind === 'put' && (request.lease ?? noLease) !== noLease ? [request.lease!] : [];
 }
 
-function answeredRevisions(operations: readonly Operation[]): { time: number; revision: number }[] {
-  const answered = operations
-    .flatMap(({ outcome, return: time, request }) =>
-      outcome.status === 'ok' && time !== undefined && request.kind !== 'lease-keep-alive'
-        ? [{ time, revision: outcome.response.revision }]
-        : [],
-    )
-    .sort((a, b) => a.time - b.time);
-  for (let i = 1; i < answered.length; i++) {
-    answered[i]!.revision = Math.max(answered[i]!.revision, answered[i - 1]!.revision);
-  }
-  return answered;
+/** Returns the leases of the steps that a request has carried out. */
+function leasesNeeded(request: Request, result: Result | undefined): LeaseName[] {
+  if (request.kind !== 'txn') return leasesUsed(request);
+  if (result?.kind !== 'txn') return [];
+  const steps = result.succeeded ? request.success : request.failure;
+  return steps.flatMap((step, i) => leasesNeeded(step, result.responses[i]));
 }

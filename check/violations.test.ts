@@ -36,12 +36,34 @@ const member = (name: string, revision: number, hash: string): MemberState => ({
 const operationCases: Readonly<Record<string, Case>> = {
   'stale read': {
     checker: 'Linearizable',
-    says: /stale read: answered from revision 2 though a client had seen revision 3/,
+    says: /stale read: answered from revision 2 though watch 1 had seen revision 3/,
     corrupt: (story) => (answer(story, 3).revision = 2),
+  },
+  'a read misses an unanswered write that a watch has delivered': {
+    checker: 'Linearizable',
+    says: /stale read: answered from revision 10 though watch 1 had seen revision 11/,
+    corrupt: (story) => Object.assign(answer(story, 17), { revision: 10, kvs: [], count: 0 }),
+  },
+  'a live lease is granted again': {
+    checker: 'Lease',
+    says: /lease 8 was granted again/,
+    more: [
+      { kind: 'lease-grant', lease: '8', ttlSeconds: 100 },
+      { kind: 'lease-grant', lease: '8', ttlSeconds: 100 },
+    ],
+    corrupt: (story) => (operation(story, 22).outcome = operation(story, 21).outcome),
+    ends: { unitsPerSecond: 10 },
+  },
+  'a transaction uses a revoked lease': {
+    checker: 'Lease',
+    says: /lease 7 was revoked before/,
+    more: [{ kind: 'txn', compare: [], success: [{ kind: 'put', key: 'm', value: '1' }], failure: [] }],
+    corrupt: (story) =>
+      Object.assign(operation(story, 21).request, { success: [{ kind: 'put', key: 'm', value: '1', lease: '7' }] }),
   },
   'read from the future': {
     checker: 'Linearizable',
-    says: /read from the future: revision 3 was answered before/,
+    says: /3 was made by a write that began after a client had seen revision 3/,
     corrupt: (story) => Object.assign(operation(story, 3), { call: 16, return: 18 }),
   },
   'unanswered write seen before it was sent': {
@@ -89,7 +111,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'revision goes back': {
     checker: 'Linearizable',
-    says: /revision goes back: 2 was made by a write that began after revision 3/,
+    says: /revision goes back: 2 was made by a write that began after a client had seen revision 3/,
     corrupt: (story) => {
       Object.assign(operation(story, 1), { call: 20, return: 25 });
       Object.assign(operation(story, 2), { call: 10, return: 15 });

@@ -22,6 +22,7 @@ const read = (startMs: number, number: number | undefined, resourceVersion: numb
 });
 const event = (type: KubeEvent['type'], number: number, resourceVersion: number): KubeEvent => ({
   type,
+  endMs: 1e9,
   object: 'a',
   number,
   resourceVersion,
@@ -93,11 +94,16 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     { reads: [read(36, 2, 110)] },
     /shows write 2, but write 3 had been acknowledged/,
   ],
+  'a read that misses an unanswered update that another read has shown': [
+    { reads: [read(70, 5, 140), read(80, 4, 130)] },
+    /shows write 4, but write 5 had been/,
+  ],
+  'a read that is older than a watch event': [{ reads: [read(2e9, 4, 130)] }, /shows write 4, but write 5 had been/],
   'a read that shows a write that has not begun': [{ reads: [read(11, 4, 130)] }, /shows write 4, which had not begun/],
   'a read that shows a refused write': [{ reads: [read(80, 6, 150)] }, /shows write 6, which never happened/],
   'a list with a lower resourceVersion than an earlier list': [
     { reads: [read(46, 4, 130, true), read(60, 4, 129, true)] },
-    /a list has version 129, but an earlier list had version 130/,
+    /a list has version 129, but a client had seen version 130/,
   ],
   'a write that does not increase the resourceVersion': [
     { writes: [write(1, 'create', 10, 100), write(2, 'update', 20, 100)], watches: [], reads: [] },

@@ -1,6 +1,7 @@
 import { partitionPoint } from '../../base/partition-point.ts';
 import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { Violation } from '../../check/index.ts';
+import { Sightings } from '../../check/sightings.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '../load/kube-history.ts';
 
 const violation = (checker: string, text: string): Violation => ({ checker, text, operations: [] });
@@ -8,14 +9,12 @@ const violation = (checker: string, text: string): Violation => ({ checker, text
 /** The writes to one object. Its one client sends them in turn, so their numbers and times increase together. */
 interface ObjectWrites {
   readonly byNumber: ReadonlyMap<number, KubeWrite>;
-  readonly acknowledged: readonly KubeWrite[];
   /** the deletions that may have happened */
   readonly deletions: readonly KubeWrite[];
 }
 
 const indexed = (writes: readonly KubeWrite[]): ObjectWrites => ({
   byNumber: new Map(writes.map((write) => [write.number, write])),
-  acknowledged: writes.filter(({ outcome }) => outcome === 'ok'),
   deletions: writes.filter(({ kind, outcome }) => kind === 'delete' && outcome !== 'refused'),
 });
 
@@ -25,10 +24,9 @@ function writesByObject(writes: readonly KubeWrite[]): Map<string, ObjectWrites>
   return new Map([...objects].map(([object, own]) => [object, indexed(own)]));
 }
 
-function* readProblems(read: KubeRead, { byNumber, acknowledged, deletions }: ObjectWrites): Generator<string> {
+/** `done` is the number of the object's last write that any client knew of before the read began. */
+function* readProblems(read: KubeRead, done: number, { byNumber, deletions }: ObjectWrites): Generator<string> {
   const how = read.listed ? 'a list' : 'a read';
-  const doneCount = partitionPoint(acknowledged, ({ endMs = Infinity }) => endMs < read.startMs);
-  const done = acknowledged[doneCount - 1]?.number ?? 0;
   if (read.number !== undefined) {
     const shown = byNumber.get(read.number);
     if (shown === undefined || shown.outcome === 'refused' || shown.kind === 'delete') {
@@ -36,31 +34,38 @@ function* readProblems(read: KubeRead, { byNumber, acknowledged, deletions }: Ob
     } else if (shown.startMs > read.endMs) {
       yield `${how} of ${read.object} shows write ${read.number}, which had not begun`;
     } else if (read.number < done) {
-      yield `${how} of ${read.object} shows write ${read.number}, but write ${done} had been acknowledged`;
+      yield `${how} of ${read.object} shows write ${read.number}, but write ${done} had been acknowledged or seen`;
     }
     return;
   }
   const nextDeletion = deletions[partitionPoint(deletions, ({ number }) => number < done)];
   const mayBeGone = nextDeletion !== undefined && nextDeletion.startMs <= read.endMs;
-  if (done > 0 && !mayBeGone) yield `${how} does not find ${read.object}, but write ${done} had been acknowledged`;
+  if (done > 0 && !mayBeGone)
+    yield `${how} does not find ${read.object}, but write ${done} had been acknowledged or seen`;
 }
 
-/** Checks that no read is stale or shows a value that nobody wrote, and that list resourceVersions never decrease. */
-export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'writes'>): Violation[] {
+type Answer = KubeWrite | KubeRead | KubeEvent;
+
+const sightingsOf = (answers: readonly Answer[], field: 'number' | 'resourceVersion'): Sightings =>
+  new Sightings(answers.map((answer) => ({ time: answer.endMs ?? Infinity, revision: answer[field] ?? 0 })));
+
+/** Checks that no read shows a value that nobody wrote, or is older than an answer or event that came before it. */
+function checkReads({ reads, writes, watches }: KubeHistory): Violation[] {
   const objects = writesByObject(writes);
+  const acknowledged = writes.filter(({ outcome }) => outcome === 'ok');
+  const answers = [...acknowledged, ...reads, ...watches.flatMap(({ events }) => events)];
+  const versions = sightingsOf(answers, 'resourceVersion');
+  const byObject = grouped(answers, ({ object }) => object);
+  const numbers = new Map([...byObject].map(([object, own]) => [object, sightingsOf(own, 'number')]));
   const found: Violation[] = [];
   const none = indexed([]);
   for (const read of reads) {
-    for (const text of readProblems(read, objects.get(read.object) ?? none)) found.push(violation('KubeRead', text));
-  }
-  const lists = reads.filter((read) => read.listed).sort((a, b) => a.endMs - b.endMs);
-  let latest = 0;
-  let at = 0;
-  for (const read of [...lists].sort((a, b) => a.startMs - b.startMs)) {
-    for (; at < lists.length && lists[at]!.endMs < read.startMs; at++)
-      latest = Math.max(latest, lists[at]!.resourceVersion);
-    if (read.resourceVersion >= latest) continue;
-    const text = `a list has version ${read.resourceVersion}, but an earlier list had version ${latest}`;
+    const done = numbers.get(read.object)?.highestBefore(read.startMs)?.revision ?? 0;
+    for (const text of readProblems(read, done, objects.get(read.object) ?? none))
+      found.push(violation('KubeRead', text));
+    const latest = versions.highestBefore(read.startMs)?.revision ?? 0;
+    if (!read.listed || read.resourceVersion >= latest) continue;
+    const text = `a list has version ${read.resourceVersion}, but a client had seen version ${latest}`;
     found.push(violation('KubeVersion', text));
   }
   return found;

@@ -1,5 +1,5 @@
 import { checkHistory } from '../../check/index.ts';
-import type { History, MemberState, RevisionRecord, Watch } from '../../check/history.ts';
+import type { History, MemberState } from '../../check/history.ts';
 import type { Violation } from '../../check/index.ts';
 import type { Load } from '../load/load.ts';
 import { unitsPerSecond } from '../load/recorder.ts';
@@ -17,21 +17,6 @@ export interface CheckedRun {
   readonly history: History;
 }
 
-/**
- * Adds to each revision the time at which a watch first delivered it. A request that began later cannot have created
- * that revision. (Responses give a similar upper bound on a revision's time, which the checker derives itself.)
- */
-export function withTimes(records: readonly RevisionRecord[], watches: readonly Watch[]): RevisionRecord[] {
-  const seen = new Map(records.map(({ revision, time }) => [revision, time ?? Infinity]));
-  for (const { time, events = [] } of watches.flatMap(({ responses }) => responses)) {
-    for (const { kv } of events) {
-      const known = seen.get(kv.modRevision);
-      if (known !== undefined && time < known) seen.set(kv.modRevision, time);
-    }
-  }
-  return records.map((record) => ({ ...record, time: seen.get(record.revision) }));
-}
-
 /** Runs all checks on the clients' observations. */
 export function checkRun(load: Load, members: readonly MemberState[]): CheckedRun {
   const startMs = performance.now();
@@ -41,7 +26,7 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
     unitsPerSecond,
     operations: recorder.operations,
     watches: recorder.watches,
-    revisions: withTimes(truth.records, recorder.watches),
+    revisions: truth.records,
     members,
     compactedByOthers: true,
     endedAt: recorder.now(),

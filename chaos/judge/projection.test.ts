@@ -1,7 +1,6 @@
 import t from 'tap';
 import { checkHistory } from '../../check/index.ts';
 import type { Event, History, Kv, Operation } from '../../check/history.ts';
-import { withTimes } from './check-run.ts';
 import { Projection } from './projection.ts';
 
 const kv = (key: string, value: string, createRevision: number, modRevision: number, version = 1): Kv => ({
@@ -130,15 +129,3 @@ for (const [name, change] of Object.entries(wrong)) {
     t.end();
   });
 }
-
-void t.test('withTimes gives each revision the time at which a client first saw it', (t) => {
-  const records = [
-    { revision: 8, events: [put('a', '1', 8, 8)], time: 9 },
-    { revision: 10, events: [put('a', '2', 8, 10, 2)], time: 9 },
-  ];
-  t.strictSame(
-    withTimes(records, history.watches!).map(({ time }) => time),
-    [9, 7],
-  );
-  t.end();
-});

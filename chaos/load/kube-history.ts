@@ -43,6 +43,8 @@ export interface KubeIncrement {
 
 export interface KubeEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
+  /** when the event arrived */
+  readonly endMs: number;
   readonly object: string;
   readonly number: number;
   readonly resourceVersion: number;

@@ -92,7 +92,8 @@ export class KubeWatcher implements KubeLoadClient {
     const view = viewOf(object);
     this.#version = Math.max(this.#version, version);
     const kind = type as KubeEvent['type'];
-    this.#events.push({ type: kind, object: view.name, number: view.number, resourceVersion: version });
+    const endMs = this.#context.recorder.activity.nowMs();
+    this.#events.push({ type: kind, endMs, object: view.name, number: view.number, resourceVersion: version });
   }
 
   /**

@@ -2,17 +2,11 @@ import { addToGroup } from '../../base/grouped.ts';
 import { describeEvents, describeOperation } from '../describe.ts';
 import { eventsDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
-import type { Event, Key, LeaseName, Operation, Response, TxnStep } from '../history.ts';
+import type { Event, Key, LeaseName, Operation, TxnStep } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
+import type { Sightings } from '../sightings.ts';
 import type { Timeline } from '../timeline.ts';
-
-/** An operation that got a response. The response's revision gives its position in the history. */
-export interface Placed {
-  readonly operation: Operation;
-  readonly response: Response;
-  readonly writes: boolean;
-}
 
 /** A report names the probable cause for at most this many unexplained revisions. */
 const explainedMax = 10;
@@ -67,13 +61,11 @@ export function attribute(
  * Returns an array whose element `i` is the time by which revision `first + i` must have existed. That is the earliest
  * time at which this revision or a later one was applied or appeared in a response.
  */
-export function seenAt(timeline: Timeline, placed: readonly Placed[]): number[] {
+export function seenAt(timeline: Timeline, sightings: Sightings): number[] {
   const { first, last } = timeline;
-  const seen = Array.from({ length: last - first + 1 }, (_, i) => timeline.record(first + i)?.time ?? Infinity);
-  for (const { operation, response } of placed) {
-    const i = Math.min(response.revision, last) - first;
-    if (i >= 0) seen[i] = Math.min(seen[i]!, operation.return ?? Infinity);
-  }
+  const seen = Array.from({ length: last - first + 1 }, (_, i) =>
+    Math.min(timeline.record(first + i)?.time ?? Infinity, sightings.timeOf(first + i)),
+  );
   for (let i = seen.length - 2; i >= 0; i--) seen[i] = Math.min(seen[i]!, seen[i + 1]!);
   return seen;
 }

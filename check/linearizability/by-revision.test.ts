@@ -43,6 +43,8 @@ for (const [name, shape] of Object.entries(shapes)) {
       let history = randomHistory(random, shape);
       // drop the revisions' timestamps, because the linearizability search does not use them
       history = { ...history, revisions: history.revisions?.map(({ revision, events }) => ({ revision, events })) };
+      // nor does it use serializable reads
+      history = { ...history, operations: history.operations.filter(({ request }) => !('serializable' in request)) };
       for (let n = 1 + random.below(2); n > 0; n--) history = mutateRandomOperation(random, history);
       const found = checkHistory(history, { searchOperationsMax: 0 }).violations;
       const fast = found.some(({ checker }) => isOrderChecker(checker)) ? 'violation' : 'ok';

@@ -12,14 +12,21 @@
  * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
-import { describeEvents, describeOperation, describeRequest } from '../describe.ts';
+import { describeEvents, describeOperation } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
 import type { History, Operation, Response, Result } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
+import type { Sightings } from '../sightings.ts';
 import type { Timeline } from '../timeline.ts';
-import type { Placed } from './attribution.ts';
+
+/** An operation that got a response. The response's revision gives its position in the history. */
+interface Placed {
+  readonly operation: Operation;
+  readonly response: Response;
+  readonly writes: boolean;
+}
 
 /** The operation that made each revision. */
 export type Claims = ReadonlyMap<number, Operation | 'lease-end'>;
@@ -29,7 +36,7 @@ const resultWrites = (result: Result): boolean =>
   (result.kind === 'delete' && result.deleted > 0) ||
   (result.kind === 'txn' && result.responses.some(resultWrites));
 
-export function placedOperations(operations: readonly Operation[]): Placed[] {
+function placedOperations(operations: readonly Operation[]): Placed[] {
   const placed: Placed[] = [];
   for (const operation of operations) {
     const { request, outcome } = operation;
@@ -70,8 +77,8 @@ export class ByRevision {
   }
 
   /** Adds the violations to the findings, and returns the operation that made each revision. */
-  check(operations: readonly Operation[], leases: LeaseTimes): Claims {
-    const seen = seenAt(this.#timeline, this.#placed);
+  check(operations: readonly Operation[], leases: LeaseTimes, sightings: Sightings): Claims {
+    const seen = seenAt(this.#timeline, sightings);
     const isRevoke = ({ operation }: Placed): boolean => operation.request.kind === 'lease-revoke';
     // a revocation's response does not say whether it deleted keys. So check revocations last: a revocation counts as
     // the writer of its revision only if no other operation has claimed that revision
@@ -79,7 +86,7 @@ export class ByRevision {
       ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPosition(one, one.writes)),
       ...this.#placed.filter(isRevoke).map((one) => this.#checkPosition(one, this.#revoked(one, seen))),
     ];
-    this.#checkRealTime(placed);
+    for (const one of placed) this.#checkRealTime(one, sightings);
     attribute(this.#timeline, operations, seen, leases, this.#claims, this.#findings);
     return this.#claims;
   }
@@ -154,38 +161,14 @@ export class ByRevision {
     this.#violation('Durable', `acknowledged write is lost: its revision ${revision} ${lost}`, operation);
   }
 
-  /**
-   * Checks real-time order: if an operation begins after another has ended at revision r, it must read r or later, and
-   * write a revision after r.
-   */
-  #checkRealTime(placed: readonly Placed[]): void {
-    const byCall = [...placed].sort((a, b) => a.operation.call - b.operation.call);
-    const byReturn = [...placed].sort((a, b) => endOf(a) - endOf(b));
-    let over = 0;
-    let highest: Placed | undefined;
-    for (const one of byCall) {
-      while (over < byReturn.length && endOf(byReturn[over]!) < one.operation.call) {
-        const done = byReturn[over++]!;
-        if (highest === undefined || done.response.revision >= highest.response.revision) highest = done;
-      }
-      if (highest === undefined) continue;
-      const earlier = highest.response.revision;
-      const later = one.response.revision;
-      if (later > earlier || (later === earlier && !one.writes)) continue;
-      this.#outOfOrder(highest, one);
-    }
-  }
-
-  #outOfOrder(earlier: Placed, later: Placed): void {
-    const a = earlier.response.revision;
-    const b = later.response.revision;
-    const text = !later.writes
-      ? `stale read: answered from revision ${b} though a client had seen revision ${a} before the read began`
-      : earlier.writes
-        ? `revision goes back: ${b} was made by a write that began after revision ${a} was acknowledged`
-        : `read from the future: revision ${a} was answered before the write of revision ${b} (${describeRequest(later.operation.request)}) began`;
-    this.#violation('Linearizable', text, earlier.operation, later.operation);
+  /** An operation that begins after a client has seen revision r must read r or later, and write a revision after r. */
+  #checkRealTime({ operation, response: { revision }, writes }: Placed, sightings: Sightings): void {
+    const seen = sightings.highestBefore(operation.call);
+    if (seen === undefined || revision > seen.revision || (revision === seen.revision && !writes)) return;
+    const who = seen.watch === undefined ? 'a client' : `watch ${seen.watch.id}`;
+    const text = writes
+      ? `revision goes back: ${revision} was made by a write that began after ${who} had seen revision ${seen.revision}`
+      : `stale read: answered from revision ${revision} though ${who} had seen revision ${seen.revision} before the read began`;
+    this.#violation('Linearizable', text, ...(seen.operation ? [seen.operation] : []), operation);
   }
 }
-
-export const endOf = ({ operation }: Placed): number => operation.return ?? Infinity;

@@ -5,6 +5,7 @@ import { resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
 import type { Operation } from '../history.ts';
 import type { Findings } from '../report.ts';
+import { sightingsIn } from '../sightings.ts';
 import type { Timeline } from '../timeline.ts';
 
 /**
@@ -47,15 +48,9 @@ function problemOf(timeline: Timeline, operation: Operation, claims: Claims): st
 }
 
 function checkSession(reads: readonly Operation[], findings: Findings): void {
-  const byCall = [...reads].sort((a, b) => a.call - b.call);
-  const byReturn = [...reads].sort((a, b) => (a.return ?? Infinity) - (b.return ?? Infinity));
-  let over = 0;
-  let highest: Operation | undefined;
-  for (const read of byCall) {
-    while (over < byReturn.length && (byReturn[over]!.return ?? Infinity) < read.call) {
-      const done = byReturn[over++]!;
-      if (highest === undefined || revisionOf(done) > revisionOf(highest)) highest = done;
-    }
+  const sightings = sightingsIn(reads);
+  for (const read of reads) {
+    const highest = sightings.highestBefore(read.call)?.operation;
     if (highest === undefined || revisionOf(highest) <= revisionOf(read)) continue;
     const text = `a member went back in time, from revision ${revisionOf(highest)} to ${revisionOf(read)}`;
     const lines = [highest, read].map((operation) => `  ${describeOperation(operation)}`);

@@ -25,8 +25,9 @@ function* filter({ watch, delivered }: Watched): Generator<string> {
 
 /** Revisions never decrease on one stream, and the events of one revision keep their order. */
 function* ordered({ delivered, truth: { timeline } }: Watched): Generator<string> {
-  const placeOf = (event: Event): number =>
-    timeline.events(event.kv.modRevision).findIndex((one) => sameEvent(one, event));
+  const revisions = new Set(delivered.map(({ event }) => event.kv.modRevision));
+  const places = new Map([...revisions].flatMap((r) => timeline.events(r).map((event, i) => [idOf(event), i])));
+  const placeOf = (event: Event): number => places.get(idOf(event)) ?? -1;
   let last: Event | undefined;
   for (const { event } of delivered) {
     if (last !== undefined && (event.kv.modRevision - last.kv.modRevision || placeOf(event) - placeOf(last)) < 0) {
