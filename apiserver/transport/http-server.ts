@@ -36,6 +36,8 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly idleTimeoutMs?: number;
   /** how long a client may leave a pending response unread; 0 for no limit */
   readonly takingTimeoutMs?: number;
+  /** the limit for the incomplete bodies of all connections */
+  readonly heldBytesMax?: number;
   readonly streamsPerConnection?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect */
   readonly goawayChance?: number;
@@ -102,9 +104,10 @@ export class HttpServer {
       const nowMs = systemClock.monotonicMs();
       for (const requests of this.#http2) requests.checkTimeouts(nowMs, this.#idleTimeoutMs);
       limitHeldBytes(
-        this.#http2,
+        [...this.#http2, ...this.#http1.uploads],
         (requests) => requests.unfinishedBytes,
         (requests) => requests.destroy(),
+        this.#options.heldBytesMax,
       );
     });
   }

@@ -44,6 +44,8 @@ export class Http1Requests {
   readonly #intake: Intake;
   readonly #options: Http1Options;
   readonly #arrivals = new WeakMap<IncomingMessage, IncomingRequest>();
+  /** the requests whose body is still arriving, each with the number of bytes that its socket had read before */
+  readonly #uploads = new Map<IncomingMessage, number>();
   #batch: (() => void)[] | undefined;
 
   constructor(intake: Intake, options: Http1Options) {
@@ -74,6 +76,13 @@ export class Http1Requests {
 
   get server(): Server {
     return this.#app.server as Server;
+  }
+
+  get uploads(): { unfinishedBytes: number; destroy(): void }[] {
+    return [...this.#uploads].map(([{ socket }, before]) => ({
+      unfinishedBytes: socket.bytesRead - before,
+      destroy: () => socket.destroy(),
+    }));
   }
 
   /** Returns the port. */
@@ -130,8 +139,13 @@ export class Http1Requests {
       const { raw } = request;
       request.headers = { 'content-type': undefined }; // hides the header from fastify only: our handlers judge it
       const cancel = systemClock.after(this.#options.bodyTimeoutMs, () => raw.socket.destroy());
-      raw.once('end', cancel);
-      arrival.outlet.onceOver(cancel);
+      this.#uploads.set(raw, raw.socket.bytesRead);
+      const forget = (): void => {
+        cancel();
+        this.#uploads.delete(raw);
+      };
+      raw.once('end', forget);
+      arrival.outlet.onceOver(forget);
       const may = this.#intake.mayHaveBody(arrival);
       if (may === true || (await may)) readBody();
       else this.#answer(request, reply);

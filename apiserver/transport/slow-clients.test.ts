@@ -7,6 +7,7 @@ import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { HttpServer } from './http-server.ts';
+import { http1Client, http2Client } from './testing/raw-calls.ts';
 
 const limitMs = 300;
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
@@ -101,5 +102,24 @@ void t.test('slow clients', async (t) => {
       t.strictSame(bodies, [0, size]);
       t.strictSame(names, ['jane', 'jane'], 'the client is authenticated only once');
     });
+  }
+});
+
+void t.test('if all incomplete bodies together exceed the limit, the largest lose their connections', async (t) => {
+  const ca = await TestCa.make();
+  const server = await startServer(ca, new Seen(), { heldBytesMax: 500_000, bodyTimeoutMs: 3_600_000 });
+  t.teardown(() => server.close(0));
+  const upload = (bytes: number) =>
+    [http1Client, http2Client].map((connect) => {
+      const exchange = connect(server.port, { ca: ca.cert, token: 'good' }).begin('POST', '/', {});
+      exchange.request.write(Buffer.alloc(bytes));
+      exchange.answer.catch(() => {});
+      return exchange;
+    });
+  const small = upload(100_000);
+  await Promise.all(upload(400_000).map(({ request }) => new Promise((resolve) => request.once('close', resolve))));
+  for (const { request, answer } of small) {
+    request.end();
+    t.match(await answer, { code: 200 });
   }
 });

@@ -9,11 +9,12 @@ export function limitHeldBytes<T>(
   connections: Iterable<T>,
   bytesOf: (one: T) => number,
   close: (one: T) => void,
+  bytesMax = heldBytesMax,
 ): void {
   const holders = [...connections].filter((one) => bytesOf(one) > 0).sort((a, b) => bytesOf(a) - bytesOf(b));
   let total = 0;
   for (const one of holders) {
     total += bytesOf(one);
-    if (total > heldBytesMax) close(one);
+    if (total > bytesMax) close(one);
   }
 }
