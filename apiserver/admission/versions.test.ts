@@ -25,7 +25,7 @@ function converted(object: KubeObject, apiVersion: string): KubeObject {
 }
 
 /** Starts a server with a CRD that has a conversion webhook. */
-async function start(t: Test) {
+async function start(t: Test, isV2Served = true) {
   const setup = await setUp(t);
   const { server, hooks, ca } = setup;
   const post = (path: string, body: object): Promise<RestAnswer> => server.admin.request('POST', path, { body });
@@ -46,7 +46,7 @@ async function start(t: Test) {
   const definition = cronTabs();
   definition['spec'] = {
     ...(definition['spec'] as object),
-    versions: [versionWith('v1', 'image'), versionWith('v2', 'picture')],
+    versions: [versionWith('v1', 'image'), { ...versionWith('v2', 'picture'), served: isV2Served }],
     conversion: { strategy: 'Webhook', webhook: { conversionReviewVersions: ['v1'], clientConfig } },
   };
   await create(definitionsPath, definition);
@@ -151,3 +151,15 @@ void t.test('a conversion for a mutating webhook adds no generation to a new obj
   t.strictSame(object['spec'], { picture: 'i' });
   t.equal(object.metadata?.generation, undefined);
 });
+
+for (const sort of ['validating', 'mutating']) {
+  void t.test(`a ${sort} policy for a version that is not served applies to the other versions`, async (t) => {
+    const { server, installPolicy, tryCronTab } = await start(t, false);
+    await installPolicy(sort, {
+      matchConstraints: { resourceRules: [v2Rule] },
+      ...showing(sort, 'object.spec.picture'),
+    });
+    t.match((await until(tryCronTab, ({ text }) => text.includes('saw i'))).text, /saw i/);
+    t.equal((await server.admin.request('GET', `/apis/${group}/v2/crontabs`)).status, 404);
+  });
+}

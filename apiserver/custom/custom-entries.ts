@@ -148,9 +148,8 @@ export function customEntries(
   const kinds = kindsOf(definition, names);
   const storage = versions.find((version) => version.storage)?.name ?? '';
   const identity = identityOf(definition);
-  const served = versions.filter((version) => version.served || version.storage);
   const siblings = (): readonly ResourceEntry[] => entries;
-  const entries: readonly ResourceEntry[] = served.map((version): ResourceEntry => {
+  const entries: readonly ResourceEntry[] = versions.map((version): ResourceEntry => {
     const place = { version: version.name, identity, definition };
     const codec = new StoredForm({
       group,
@@ -167,8 +166,8 @@ export function customEntries(
       kind: kinds.get(version.name) as CustomKind,
     });
   });
-  const inOrder = entries.filter((_, i) => served[i]?.served);
-  const hidden = inOrder.length === 0 ? entries : [];
+  const inOrder = entries.filter((_, i) => versions[i]?.served);
+  const hidden = inOrder.length === 0 ? entries.filter(({ custom }) => custom?.isStorage) : [];
   inOrder.sort((a, b) => compareVersions(a.info.version, b.info.version));
   if (!isTrue(definition, 'Established')) return { entries: inOrder, discovered: [], hidden };
   const verbs = isTrue(definition, 'Terminating') ? terminatingVerbs : allVerbs;

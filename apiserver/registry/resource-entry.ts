@@ -36,7 +36,7 @@ export interface Allocator {
 export interface ResourceEntry extends Kind {
   /** the schema by which server-side apply merges a custom resource; built-in kinds use the generated `typeTable` */
   readonly typed?: TypedSchema;
-  /** all versions of a custom resource */
+  /** all versions of a custom resource, including those that are not served */
   readonly siblings?: () => readonly ResourceEntry[];
   /** set for a custom resource; absent for a built-in kind */
   readonly custom?: CustomResource;
