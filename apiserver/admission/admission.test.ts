@@ -4,7 +4,7 @@ import { type AdmissionPlugin } from '../objects/admission-plugin.ts';
 import { admissionRequest } from './testing/admission-request.ts';
 import { FakeStore } from '../testing/fake-context.ts';
 import { Authorization } from './evaluation.ts';
-import { selectorsMatch } from './matching.ts';
+import { matchRules, selectorsMatch } from './matching.ts';
 
 void t.test('AdmissionChain calls, in order, the plugins that apply to the resource', async (t) => {
   const seen: string[] = [];
@@ -65,4 +65,37 @@ void t.test('a check in CEL passes its selectors to the authorizer, and returns 
   const check = { ...pods, fieldSelector: 'spec.nodeName=n', labelSelector: 'a=b', serviceAccount: undefined };
   const result = await authorization.settle(() => authorization.check(check));
   t.strictSame(result, { allowed: false, reason: 'spec.nodeName=n a=b', error: 'down' });
+});
+
+void t.test('a connection matches only an empty objectSelector', async (t) => {
+  const exec = admissionRequest('pods', { kind: 'PodExecOptions' }, { operation: 'CONNECT', subresource: 'exec' });
+  const store = new FakeStore();
+  const objectSelector = { matchExpressions: [{ key: 'skip', operator: 'DoesNotExist' }] };
+  t.equal(await selectorsMatch({ objectSelector }, exec, store), false);
+  t.equal(await selectorsMatch({ objectSelector: {} }, exec, store), true);
+  t.equal(await selectorsMatch({ objectSelector }, admissionRequest('pods', {}), store), true, 'a pod without labels');
+});
+
+void t.test('the first rule for a version with the subresource chooses the equivalent version', (t) => {
+  const { entry, ...request } = admissionRequest('pods', {});
+  const versions = [
+    entry,
+    { ...entry, info: { ...entry.info, version: 'v2' } },
+    { ...entry, info: { ...entry.info, version: 'v3', subresources: [] } },
+  ];
+  const chosen = (subresource: string, ...names: string[]): string | undefined => {
+    const rules = names.map((name) => ({
+      operations: ['*' as const],
+      apiGroups: [''],
+      apiVersions: [name],
+      resources: ['*/*'],
+    }));
+    const asked = { ...request, subresource, entry: { ...entry, siblings: () => versions } };
+    return matchRules(rules, 'Equivalent', asked)?.info.version;
+  };
+  t.equal(chosen('', 'v3', 'v2'), 'v3');
+  t.equal(chosen('', 'v3', 'v1'), 'v1', 'an exact match wins');
+  t.equal(chosen('status', 'v3', 'v2'), 'v2');
+  t.equal(chosen('status', 'v3'), undefined);
+  t.end();
 });

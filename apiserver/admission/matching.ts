@@ -46,24 +46,30 @@ const ruleMatches = (rule: RuleWithOperations, request: AdmissionRequest, entry:
 const nameMatches = ({ resourceNames }: NamedRuleWithOperations, { name }: AdmissionRequest): boolean =>
   resourceNames === undefined || resourceNames.length === 0 || resourceNames.includes(name);
 
-/** Returns other versions of the same resource. */
-const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
-  (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
+/** Returns other versions of the request's resource that also have its subresource. */
+const equivalentsOf = ({ entry, subresource }: AdmissionRequest): readonly ResourceEntry[] =>
+  (entry.siblings?.() ?? entries).filter(
+    (other) =>
+      other !== entry &&
+      other.storage === entry.storage &&
+      (subresource === '' || other.info.subresources.some(({ name }) => name === subresource)),
+  );
 
 /**
  * Returns the request's resource if a rule matches it. With `matchPolicy: Equivalent`, it may instead return another
- * API version of that resource that a rule matches. Returns undefined if no rule matches.
+ * API version of that resource for the first rule that matches one. Returns undefined if no rule matches.
  */
 export const matchRules = (
   rules: readonly NamedRuleWithOperations[],
   matchPolicy: string | undefined,
   request: AdmissionRequest,
 ): ResourceEntry | undefined => {
-  const matches = (entry: ResourceEntry): boolean =>
-    rules.some((rule) => ruleMatches(rule, request, entry) && nameMatches(rule, request));
-  if (matches(request.entry)) return request.entry;
+  const matches = (rule: NamedRuleWithOperations, entry: ResourceEntry): boolean =>
+    ruleMatches(rule, request, entry) && nameMatches(rule, request);
+  if (rules.some((rule) => matches(rule, request.entry))) return request.entry;
   if (matchPolicy !== 'Equivalent') return undefined;
-  return equivalentsOf(request.entry).find(matches);
+  const others = equivalentsOf(request);
+  return rules.flatMap((rule) => others.filter((other) => matches(rule, other)))[0];
 };
 
 const isEmptySelector = (selector: LabelSelector | undefined): boolean =>
@@ -90,8 +96,10 @@ const namespaceMatches = async (
 };
 
 /** True if the new or the old object matches. */
-const objectMatches = (selector: LabelSelector | undefined, { object, old }: AdmissionRequest): boolean => {
+const objectMatches = (selector: LabelSelector | undefined, { operation, object, old }: AdmissionRequest): boolean => {
   if (isEmptySelector(selector)) return true;
+  // The options of a connection cannot have labels, so even `NotIn` does not select them.
+  if (operation === 'CONNECT') return false;
   const matcher = matcherOfSelector(selector);
   const matches = (one: KubeObject | undefined): boolean =>
     one !== undefined && matcher.matches(one.metadata?.labels ?? {});
