@@ -1,8 +1,8 @@
-import { newForbidden, newNotFound } from '../../../api/meta/status.ts';
+import { newNotFound } from '../../../api/meta/status.ts';
 import type { Namespace } from '../../../api/types/core-v1.ts';
-import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+import { refusal } from '../admission.ts';
 import { isNamespaceObject } from '../matching.ts';
 
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
@@ -10,20 +10,20 @@ const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-p
 /** Refuses to create objects in a missing or terminating namespace, and to delete the `immortal` namespaces. */
 export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceLifecycle',
-  async mutate({ operation, entry, namespace, name }) {
+  async mutate(request) {
+    const { operation, entry, namespace, name } = request;
+    if (operation === 'DELETE' && isNamespaceObject(entry) && immortal.has(name)) {
+      throw refusal(request, 'this namespace may not be deleted');
+    }
     if (operation !== 'CREATE' || !entry.info.namespaced) return;
     const found = (await store.get('', 'namespaces', '', namespace)) as Namespace | undefined;
     if (found === undefined) throw newNotFound({ group: '', resource: 'namespaces' }, namespace);
     if (found.metadata?.deletionTimestamp === undefined && found.status?.phase !== 'Terminating') return;
     const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
-    const refusal = newForbidden(groupResourceOf(entry), name, why);
+    const error = refusal(request, why);
     const message = `namespace ${namespace} is being terminated`;
     const causes = [{ reason: 'NamespaceTerminating', message, field: 'metadata.namespace' }];
-    refusal.status.details = { ...refusal.status.details, causes };
-    throw refusal;
-  },
-  validate({ operation, entry, name }) {
-    if (operation !== 'DELETE' || !isNamespaceObject(entry) || !immortal.has(name)) return;
-    throw newForbidden(groupResourceOf(entry), name, 'this namespace may not be deleted');
+    error.status.details = { ...error.status.details, causes };
+    throw error;
   },
 });

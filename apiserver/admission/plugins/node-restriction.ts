@@ -44,15 +44,6 @@ class NodeRestriction implements AdmissionPlugin {
   }
 
   async mutate(request: AdmissionRequest): Promise<void> {
-    // deletes have no mutating phase, so check them in `validate`
-    if (request.operation !== 'DELETE') await this.#admit(request);
-  }
-
-  async validate(request: AdmissionRequest): Promise<void> {
-    if (request.operation === 'DELETE') await this.#admit(request);
-  }
-
-  async #admit(request: AdmissionRequest): Promise<void> {
     const node = nodeIdentity(request.user);
     if (node === undefined) return;
     if (node === '') throw refusal(request, `could not determine node from user ${quoted(request.user?.name ?? '')}`);
