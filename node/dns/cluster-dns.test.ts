@@ -10,6 +10,7 @@ const metadata = (name: string) => ({ name, namespace: 'shop' });
 const http = { name: 'http', port: 80, protocol: 'TCP' };
 const all: Service[] = [
   { metadata: metadata('web'), spec: { clusterIP: '10.96.0.7', clusterIPs: ['10.96.0.7'], ports: [http] } },
+  { metadata: metadata('quic'), spec: { clusterIP: '10.96.0.8', ports: [http, { port: 80, protocol: 'UDP' }] } },
   { metadata: metadata('db'), spec: { clusterIP: 'None', clusterIPs: ['None'], ports: [http] } },
   { metadata: metadata('empty'), spec: { clusterIP: 'None', clusterIPs: ['None'] } },
   { metadata: metadata('docs'), spec: { type: 'ExternalName', externalName: 'docs.example' } },
@@ -62,6 +63,9 @@ const cases: readonly (readonly [type: Type, name: string, answer: string])[] = 
   ['AAAA', 'web.shop.svc.cluster.local', ''],
   ['SRV', '_http._tcp.web.shop.svc.cluster.local', 'web.shop.svc.cluster.local:80'],
   ['SRV', '_http._udp.web.shop.svc.cluster.local', 'NXDOMAIN'],
+  ['A', '_http._tcp.web.shop.svc.cluster.local', '10.96.0.7'],
+  ['SRV', 'quic.shop.svc.cluster.local', 'quic.shop.svc.cluster.local:80'],
+  ['SRV', 'db-0.db.shop.svc.cluster.local', 'db-0.db.shop.svc.cluster.local:8080'],
   ['A', 'db.shop.svc.cluster.local', '10.244.1.5 10.244.2.6'],
   ['A', 'db-0.db.shop.svc.cluster.local', '10.244.1.5'],
   ['A', '10-244-2-6.db.shop.svc.cluster.local', '10.244.2.6'],

@@ -2,7 +2,7 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import type { SoaAnswer, SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
 import { formatIp } from '../../api/meta/ip.ts';
-import type { Service, ServicePort } from '../../api/types/core-v1.ts';
+import type { Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { grouped } from '../../base/grouped.ts';
 
@@ -57,6 +57,7 @@ const hostOf = ({ hostname }: Endpoint, address: string): string =>
   hostname || address.replace(/[.:]/g, '-').replace(/-$/, '-0');
 
 interface Place {
+  /** '' for a cluster IP */
   readonly host: string;
   readonly address: string;
   readonly ports: EndpointSlice['ports'];
@@ -90,31 +91,21 @@ const srv = (name: string, target: string, port: number, count: number): SrvAnsw
   data: { priority: 0, weight: Math.max(1, Math.floor(100 / count)), port, target },
 });
 
-type PortFilter = (port: { readonly name?: string; readonly protocol?: string }) => boolean;
+/** Keeps only the port that DNS labels such as `_http._tcp` name, and only the places that have it. */
+const withPort = (places: readonly Place[], [name, protocol]: readonly string[]): Place[] =>
+  places.flatMap(({ host, address, ports: all }) => {
+    const ports = (all ?? []).filter(
+      (port) => `_${port.name ?? ''}` === name && `_${(port.protocol ?? 'TCP').toLowerCase()}` === protocol,
+    );
+    return ports.length === 0 ? [] : [{ host, address, ports }];
+  });
 
-/** Returns a filter for the port in DNS labels such as `_http._tcp`. Without labels, all ports match. */
-function portFilter(labels: readonly string[]): PortFilter {
-  const [name, protocol] = labels;
-  if (name === undefined) return () => true;
-  return (port) => `_${port.name ?? ''}` === name && `_${(port.protocol ?? 'TCP').toLowerCase()}` === protocol;
-}
-
-function portRecords(
-  asked: string,
-  own: string,
-  service: Service,
-  readyEndpoints: readonly Place[],
-  matches: PortFilter,
-): NameRecord[] {
-  if (!isHeadless(service)) {
-    const ports = (service.spec?.ports ?? []).filter((port: ServicePort) => matches(port));
-    return ports.map(({ port }) => srv(asked, own, port, ports.length));
-  }
-  const targets = readyEndpoints.flatMap(({ host, ports }) =>
-    (ports ?? []).flatMap((port) => (port.port !== undefined && matches(port) ? [{ host, port: port.port }] : [])),
+function portRecords(asked: string, own: string, places: readonly Place[]): NameRecord[] {
+  const targets = places.flatMap(({ host, ports }) =>
+    (ports ?? []).flatMap(({ port }) => (port === undefined ? [] : [{ host, port }])),
   );
   // as in CoreDNS, the weight is divided before duplicates are removed, so a pod with two addresses counts twice
-  const records = targets.map(({ host, port }) => srv(asked, `${host}.${own}`, port, targets.length));
+  const records = targets.map(({ host, port }) => srv(asked, host ? `${host}.${own}` : own, port, targets.length));
   return [...new Map(records.map((record) => [`${record.data.target} ${record.data.port}`, record])).values()];
 }
 
@@ -131,30 +122,19 @@ function serviceNames(
     const data = (service.spec.externalName ?? '').replace(/\.$/, '');
     return labels.length === 0 && data !== '' ? [{ type: 'CNAME', name: asked, ttl, data }] : 'missing';
   }
-  const readyEndpoints =
-    isHeadless(service) || labels.length === 1 ? readyEndpointsOf(source.slicesOf(namespace, name)) : [];
-  const addresses = isHeadless(service) ? readyEndpoints.map(({ address }) => address) : clusterIps(service);
-  if (labels.length === 0) {
-    const records = [
-      ...addressRecords(asked, addresses),
-      ...portRecords(asked, own, service, readyEndpoints, portFilter([])),
-    ];
-    // as in CoreDNS, a headless Service without ready endpoints gets NXDOMAIN
-    return records.length === 0 ? 'missing' : records;
-  }
-  if (labels.length === 2) {
-    const records = portRecords(asked, own, service, readyEndpoints, portFilter(labels));
-    return records.length === 0 ? 'missing' : records;
-  }
-  const [label = ''] = labels;
+  if (labels.length > 2) return 'missing';
+  const [label] = labels;
   if (labels.length === 1 && (label === '_tcp' || label === '_udp')) return [];
-  const hosts = labels.length === 1 ? readyEndpoints.filter(({ host }) => host.toLowerCase() === label) : [];
-  return hosts.length === 0
-    ? 'missing'
-    : addressRecords(
-        asked,
-        hosts.map(({ address }) => address),
-      );
+  let places: Place[] =
+    isHeadless(service) || labels.length === 1
+      ? readyEndpointsOf(source.slicesOf(namespace, name))
+      : clusterIps(service).map((address) => ({ host: '', address, ports: service.spec?.ports }));
+  if (labels.length === 1) places = places.filter(({ host }) => host.toLowerCase() === label);
+  if (labels.length === 2) places = withPort(places, labels);
+  // as in CoreDNS, a headless Service without ready endpoints gets NXDOMAIN
+  if (places.length === 0) return 'missing';
+  const addresses = places.map(({ address }) => address);
+  return [...addressRecords(asked, addresses), ...portRecords(asked, own, places)];
 }
 
 /** Answers names such as `10-244-1-5.default.pod` with the address in the name, even if no pod has it. */
