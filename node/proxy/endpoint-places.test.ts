@@ -36,3 +36,8 @@ void t.test('endpointPlaces finds the addresses and ports of a Service port in i
   t.equal(localAddresses([slice([], { endpoints: null }), slice(['10.0.0.2', '10.0.0.3'])], view).size, 2);
   t.end();
 });
+
+void t.test('a terminating endpoint without the condition `serving` still serves', async (t) => {
+  const slices = [slice(['10.0.0.2'], {}, { ready: false, terminating: true })];
+  t.hasStrict(endpointPlaces(slices, { name: 'http' }, 'IPv4', view), [{ isLeaving: true }]);
+});

@@ -25,7 +25,7 @@ export interface NodeView {
 }
 
 const placeOf = (endpoint: Endpoint, port: number, { nodeName }: NodeView): EndpointPlace => {
-  const { ready = true, serving = ready, terminating = false } = endpoint.conditions ?? {};
+  const { ready = true, serving = true, terminating = false } = endpoint.conditions ?? {};
   return {
     ip: endpoint.addresses[0] ?? '',
     port,
