@@ -14,3 +14,7 @@ void t.test('the downward API quotes annotations as Go does, and sorts them by k
   t.strictSame(lines, [String.raw`a="\"q\"\n"`, String.raw`b="x\x01\u00a0é"`]);
   t.end();
 });
+
+void t.test('spec.host is an old name of spec.nodeName', async (t) => {
+  t.equal(fieldValue('spec.host', {}, { name: 'n', ips: [], allocatable: {} }, []), 'n');
+});

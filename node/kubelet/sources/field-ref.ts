@@ -30,6 +30,7 @@ export function fieldValue(fieldPath: string, pod: Pod, node: NodeFacts, podIps:
     'metadata.labels': () => mapLines(metadata?.labels),
     'metadata.annotations': () => mapLines(metadata?.annotations),
     'spec.nodeName': () => node.name,
+    'spec.host': () => node.name,
     'spec.serviceAccountName': () => spec?.serviceAccountName ?? 'default',
     'status.hostIP': () => node.ips[0] ?? '',
     'status.hostIPs': () => node.ips.join(','),
