@@ -42,11 +42,12 @@ export function evictionMessage(
     const quantity = 'text' in value ? value.text : binaryQuantity(amountIn(value, found.capacity));
     parts.push(`Threshold quantity: ${quantity}, available: ${binaryQuantity(found.available)}. `);
   }
+  const specs = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   for (const container of stats?.containers ?? []) {
     const used = usedBy(container, resource);
-    const spec = pod.spec?.containers.find(({ name }) => name === container.name);
+    const spec = specs.find(({ name }) => name === container.name);
     const request = spec?.resources?.requests?.[resource] ?? '0';
-    if (used === undefined || used <= amountOf(resource, request)) continue;
+    if (spec === undefined || used === undefined || used <= amountOf(resource, request)) continue;
     const amounts = `was using ${binaryQuantity(used)}, request is ${request}`;
     parts.push(`Container ${container.name} ${amounts}, has larger consumption of ${resource}. `);
   }

@@ -103,6 +103,11 @@ void t.test('evictionMessage matches Kubernetes’ wording', (t) => {
     'The node was low on resource: memory. Threshold quantity: 100Mi, available: 90Mi. ' +
       'Container c was using 3Mi, request is 1Mi, has larger consumption of memory. ',
   );
+  const blames = (spec: Partial<PodSpec>): boolean =>
+    evictionMessage({ ...candidate, pod: pod('p', { containers: [], ...spec }) }, threshold, {}).includes('Container c');
+  t.ok(blames({ initContainers: [container('c', { memory: '1Mi' })] }));
+  t.notOk(blames({ initContainers: [container('c', { memory: '4Mi' })] }), 'an init container within its request');
+  t.notOk(blames({ ephemeralContainers: [{ name: 'c' }] }), 'an ephemeral container cannot request anything');
   t.end();
 });
 
