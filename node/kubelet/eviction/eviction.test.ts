@@ -26,6 +26,7 @@ void t.test('thresholdsOf parses sizes and percentages, and reports invalid sett
   t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '100%' } })), [], '100% disables it too');
   t.equal(thresholdsOf(settings({ evictionHard: {}, mergeDefaultEvictionSettings: true })).length, 5);
   const wrong: [Partial<KubeletSettings>, RegExp][] = [
+    [{ evictionHard: { 'memory.available': '200%' } }, /200% is more than 100%/],
     [{ evictionHard: { 'memory.free': '1Mi' } }, /unsupported eviction signal memory.free/],
     [{ evictionHard: { 'memory.available': 'little' } }, /"little" is neither a size nor a percentage/],
     [{ evictionSoft: { 'memory.available': '1Gi' } }, /grace period must be specified .* memory.available/],
@@ -104,7 +105,9 @@ void t.test('evictionMessage matches Kubernetes’ wording', (t) => {
       'Container c was using 3Mi, request is 1Mi, has larger consumption of memory. ',
   );
   const blames = (spec: Partial<PodSpec>): boolean =>
-    evictionMessage({ ...candidate, pod: pod('p', { containers: [], ...spec }) }, threshold, {}).includes('Container c');
+    evictionMessage({ ...candidate, pod: pod('p', { containers: [], ...spec }) }, threshold, {}).includes(
+      'Container c',
+    );
   t.ok(blames({ initContainers: [container('c', { memory: '1Mi' })] }));
   t.notOk(blames({ initContainers: [container('c', { memory: '4Mi' })] }), 'an init container within its request');
   t.notOk(blames({ ephemeralContainers: [{ name: 'c' }] }), 'an ephemeral container cannot request anything');

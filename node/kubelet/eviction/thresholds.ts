@@ -40,6 +40,7 @@ function signalOf(field: string, name: string): Signal {
 /** Returns undefined for 0, which turns a threshold off. */
 function valueOf(field: string, text: string): ThresholdValue | undefined {
   const share = /^(\d+(?:\.\d+)?)%$/.exec(text)?.[1];
+  if (Number(share) > 100) throw new ConfigurationError(`${field}: ${text} is more than 100%`);
   if (share !== undefined) return Number(share) === 0 ? undefined : { share: Number(share) / 100 };
   try {
     const amount = Number(unitsOf(parseQuantity(text)));
