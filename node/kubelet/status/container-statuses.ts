@@ -205,6 +205,8 @@ export interface ContainerStatuses {
   readonly ephemeral: ContainerStatus[];
 }
 
+const byName = (a: ContainerStatus, b: ContainerStatus): number => (a.name < b.name ? -1 : 1);
+
 export function containerStatuses(input: StatusInput): ContainerStatuses {
   const all = (containers: readonly Container[] | undefined): ContainerStatus[] =>
     (containers ?? []).map((container) => lastReportedStatus(input, container) ?? statusOf(input, container));
@@ -212,7 +214,7 @@ export function containerStatuses(input: StatusInput): ContainerStatuses {
     initialized: isInitialized(input),
     init: all(input.pod.spec?.initContainers),
     // Kubernetes sorts container statuses by name, and scripts that read `containerStatuses[0]` rely on that
-    containers: all(input.pod.spec?.containers).sort((a, b) => (a.name < b.name ? -1 : 1)),
-    ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((container) => ephemeralStatusOf(input, container)),
+    containers: all(input.pod.spec?.containers).sort(byName),
+    ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((each) => ephemeralStatusOf(input, each)).sort(byName),
   };
 }

@@ -3,7 +3,7 @@ import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { podStatus } from './pod-status.ts';
-import { passingProbes, container, found, nowMs, observed, pod, record } from '../testing/pods.ts';
+import { passingProbes, container, found, lost, nowMs, observed, pod, record } from '../testing/pods.ts';
 
 const { created, running, exited } = containerState;
 const inits = { initContainers: [container('i1'), container('i2')] };
@@ -267,4 +267,19 @@ void t.test('the Ready condition lists unready containers in start order', async
   const subject = pod({ initContainers: [side, container('i')], containers: [container('z'), container('a')] });
   const { conditions } = podStatus({ ...common, pod: subject, observed: observed([]), record: record() });
   t.equal(conditions?.find(({ type }) => type === 'Ready')?.message, 'containers with unready status: [side z a]');
+});
+
+const bare = { record: record(), probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
+
+void t.test('PodReadyToStartContainers says why it is false', async (t) => {
+  const condition = (state: ObservedPod) => podStatus({ ...bare, pod: pod(), observed: state }).conditions?.[0];
+  const reason = 'PodSandboxNotReady';
+  t.hasStrict(condition(observed([], [])), { reason });
+  t.hasStrict(condition(observed([], [lost('s0')])), { reason });
+});
+
+void t.test('the statuses of ephemeral containers are sorted by name', async (t) => {
+  const ephemeralContainers = [container('b'), container('a')];
+  const status = podStatus({ ...bare, pod: pod({ ephemeralContainers }), observed: observed([]) });
+  t.hasStrict(status.ephemeralContainerStatuses, [{ name: 'a' }, { name: 'b' }]);
 });

@@ -132,7 +132,7 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
   const ready = containersReady(input.pod, statuses, phase);
   const hasSandbox = readySandbox(input.observed) !== undefined;
   const verdicts: Record<string, Verdict> = {
-    PodReadyToStartContainers: { status: hasSandbox ? 'True' : 'False' },
+    PodReadyToStartContainers: hasSandbox ? yes : { status: 'False', reason: 'PodSandboxNotReady' },
     Initialized: initialized(input.pod, statuses, phase),
     Ready: podReady(input.pod, ready),
     ContainersReady: ready,
