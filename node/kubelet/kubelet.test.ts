@@ -349,6 +349,7 @@ void t.test('in simulation, unknown programs exit only in init containers, Jobs 
   await eventually('the pod with the init container is ready', () => condition('has-init', 'Ready') === 'True');
   await eventually("the Job's pod is done", () => phase('of-a-job') === 'Succeeded');
   await eventually('the hook is done', () => phase('hook') === 'Succeeded');
+  await eventually('the bare pod has started', () => (phase('bare') ?? 'Pending') !== 'Pending');
   t.equal(phase('bare'), 'Running', 'other pods keep running');
 });
 
