@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { partitionPoint } from '../../base/partition-point.ts';
 import { RecordSegment } from './record-segment.ts';
 import { keyName } from './key-name.ts';
 import type { KeyName } from './key-name.ts';
@@ -262,15 +263,7 @@ export class RecordLog {
 
   /** the index in `#history` of the last segment that starts before `revision`, where that revision may begin */
   #segmentOf(revision: number): number {
-    const history = this.#history;
-    let low = 0;
-    let high = history.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (history[middle]!.modRevision(0) < revision) low = middle + 1;
-      else high = middle;
-    }
-    return Math.max(0, low - 1);
+    return Math.max(0, partitionPoint(this.#history, (segment) => segment.modRevision(0) < revision) - 1);
   }
 
   #at(position: Position): RecordSegment {
