@@ -146,6 +146,7 @@ export class FakeApiServer {
     if (method === 'GET') return name === '' ? this.#list(request) : this.store.get(ref, namespace, name);
     if (method === 'POST') return subresource === '' ? this.#create(request) : this.#bind(request);
     if (method === 'PUT') return this.store.update(ref, namespace, name, body as KubeObject, subresource);
+    if (Array.isArray(body)) throw new FakeStatus(415, 'UnsupportedMediaType', 'JSON patches are not supported');
     if (method === 'PATCH') return this.store.patch(ref, namespace, name, body, subresource);
     if (name !== '') return this.store.delete(ref, namespace, name, body as Record<string, never> | undefined);
     for (const item of this.store.list(ref, namespace).filter(selectorOf(request.query))) {

@@ -138,3 +138,16 @@ void t.test('a second foreground deletion of a terminating object ends like the 
   patch(secrets, 's', { metadata: { finalizers } });
   await test.resolves(eventually('the second one ends', isDone));
 });
+
+void t.test('all dependents are deleted when many owners vanish together with their kind', async (test) => {
+  const { server, store, create, list: listed } = await startCluster(test, options);
+  const names = Array.from({ length: 1_100 }, (_, i) => (i === 0 ? 'owner' : `other-${i}`));
+  const [owner] = names.map((name) => create(configMaps, { metadata: { name } }));
+  create(secrets, owned('dependent', owner?.metadata?.uid));
+  create(secrets, owned('lost'));
+  await eventually('the collector runs', () => listed(secrets).length === 1);
+  const noPath = new FakeStatus(404, 'NotFound', 'the server could not find the requested resource');
+  server.intercept = (_, path) => (path.includes('/configmaps/') ? noPath : undefined);
+  for (const name of names) store.delete(configMaps, 'default', name, undefined);
+  await test.resolves(eventually('the dependent is deleted', () => listed(secrets).length === 0));
+});

@@ -1,5 +1,6 @@
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
-import { ifFound, isConflict, isNotFound, isPathNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, isConflict, isNotFound, isPathNotFound } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { apiVersionOf } from '../../../client/resources.ts';
 import type { KubeObject, ResourceClient, ResourceRef } from '../../../client/types.ts';
@@ -179,14 +180,15 @@ class GarbageCollector {
   async #breakCycle(node: GraphNode, ref: ResourceRef, live: ObjectMeta): Promise<void> {
     if (!this.#graph.dependentsOf(node).some((dependent) => dependent.isDeletingDependents)) return;
     const ownerReferences = (live.ownerReferences ?? []).map((owner) => ({ ...owner, blockOwnerDeletion: false }));
-    await this.#patch(ref, live, { ownerReferences });
+    await this.#patch(ref, live, 'ownerReferences', ownerReferences);
   }
 
   async #classify(reference: OwnerReference, namespace: string | undefined): Promise<ClassifiedOwner> {
     // We cannot look up a namespaced owner of a cluster-scoped dependent. Like Kubernetes, keep the dependent.
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
-    const isKnownAbsent = this.#absent.has(reference.uid) && !this.#graph.get(reference.uid)?.ref;
+    const owner = this.#graph.get(reference.uid);
+    const isKnownAbsent = owner?.isGone || (this.#absent.has(reference.uid) && !owner?.ref);
     const state: OwnerState = isKnownAbsent ? 'dangling' : await this.#readOwnerState(reference, namespace ?? '');
     return { reference, state };
   }
@@ -235,29 +237,43 @@ class GarbageCollector {
   async #dropOwners(ref: ResourceRef, live: ObjectMeta, isDropped: (owner: OwnerReference) => boolean): Promise<void> {
     const ownerReferences = (live.ownerReferences ?? []).filter((owner) => !isDropped(owner));
     if (ownerReferences.length === (live.ownerReferences ?? []).length) return;
-    await this.#patch(ref, live, { ownerReferences: ownerReferences.length === 0 ? null : ownerReferences });
+    await this.#patch(ref, live, 'ownerReferences', ownerReferences);
   }
 
   async #removeFinalizer(ref: ResourceRef, live: ObjectMeta, finalizer: string): Promise<void> {
     if (!(live.finalizers ?? []).includes(finalizer)) return;
     const finalizers = (live.finalizers ?? []).filter((name) => name !== finalizer);
-    await this.#patch(ref, live, { finalizers: finalizers.length === 0 ? null : finalizers });
+    await this.#patch(ref, live, 'finalizers', finalizers);
   }
 
-  /** Sends the resource version that was read, so that the patch fails if the object has changed since. */
+  /** Replaces a list in the metadata. Fails if the list has changed since it was read. */
   async #patch(
     ref: ResourceRef,
-    { name = '', namespace, uid, resourceVersion }: ObjectMeta,
-    change: object,
+    live: ObjectMeta,
+    field: 'ownerReferences' | 'finalizers',
+    list: unknown[],
   ): Promise<void> {
-    await ifFound(
-      this.#clientOf(ref).patch(name, 'merge', { metadata: { uid, resourceVersion, ...change } }, namespace),
-    );
+    const { name = '', namespace, uid, resourceVersion } = live;
+    const client = this.#clientOf(ref);
+    const value = list.length === 0 ? null : list;
+    try {
+      await ifFound(client.patch(name, 'merge', { metadata: { uid, resourceVersion, [field]: value } }, namespace));
+    } catch (error) {
+      if (!isConflict(error)) throw error;
+      // A constantly updated object would conflict forever, so compare only the list.
+      const path = `/metadata/${field}`;
+      const operations = [
+        { op: 'test', path: '/metadata/uid', value: uid },
+        { op: 'test', path, value: live[field] },
+        value ? { op: 'replace', path, value } : { op: 'remove', path },
+      ];
+      await ifFound(client.patch(name, 'json', operations, namespace));
+    }
   }
 
   async #delete(
     ref: ResourceRef,
-    { name = '', namespace, uid, resourceVersion }: ObjectMeta,
+    { name = '', namespace, uid, resourceVersion, ownerReferences, finalizers }: ObjectMeta,
     propagationPolicy: 'Foreground' | 'Background' | 'Orphan',
   ): Promise<void> {
     this.#context.log.debug(
@@ -271,9 +287,10 @@ class GarbageCollector {
       await this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions });
     } catch (error) {
       if (isNotFound(error)) return;
-      if (isConflict(error))
-        this.#context.log.debug({ name, error: messageOf(error) }, 'the object has changed; checking it again');
-      throw error;
+      // A constantly updated object would conflict forever, so ignore changes that do not affect our decision.
+      const now = isConflict(error) ? await this.#read(ref, namespace ?? '', name) : undefined;
+      if (!deepEqual([now?.ownerReferences, now?.finalizers], [ownerReferences, finalizers])) throw error;
+      await ifFound(this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions: { uid } }));
     }
   }
 }

@@ -20,6 +20,8 @@ export interface GraphNode {
   owners: readonly OwnerReference[];
   /** uids of nodes that name this one as owner */
   readonly dependents: Set<string>;
+  /** true if we have seen the object's removal. The server cannot confirm that once the object's CRD is gone too */
+  isGone: boolean;
   isBeingDeleted: boolean;
   /** true during a foreground deletion, which waits until the blocking dependents are deleted */
   isDeletingDependents: boolean;
@@ -90,6 +92,7 @@ export class OwnerGraph {
     const node = this.#nodes.get(uid) ?? this.#insert(uid, { apiVersion, kind, namespace, name });
     const isFirstSeen = node.ref === undefined;
     node.ref = ref;
+    node.isGone = false;
     node.identity = { apiVersion, kind, namespace, name };
     if (isFirstSeen) for (const dependent of this.dependentsOf(node)) this.#checkReference(node, dependent, effects);
     this.#relink(node, ownerReferences, effects);
@@ -117,7 +120,13 @@ export class OwnerGraph {
     }
     // The removed object stays as a virtual node while dependents name it as their owner.
     if (node.dependents.size > 0)
-      Object.assign(node, { ref: undefined, owners: [], isBeingDeleted: false, isDeletingDependents: false });
+      Object.assign(node, {
+        ref: undefined,
+        owners: [],
+        isGone: true,
+        isBeingDeleted: false,
+        isDeletingDependents: false,
+      });
     else this.#nodes.delete(uid);
     return effects;
   }
@@ -129,6 +138,7 @@ export class OwnerGraph {
       ref: undefined,
       owners: [],
       dependents: new Set(),
+      isGone: false,
       isBeingDeleted: false,
       isDeletingDependents: false,
     };
