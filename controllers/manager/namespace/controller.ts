@@ -7,7 +7,9 @@ import type { DiscoveredResource } from '../../../client/discovery.ts';
 import { namespaces, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient, KubeObject } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
+import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
+import { keyReconciler } from '../key-reconciler.ts';
 import { reconciler } from '../reconciler.ts';
 import { isEmptied, namespaceConditions } from './plan.ts';
 
@@ -19,6 +21,14 @@ const finalizerName = 'kubernetes';
 const soonMs = 500;
 const laterMs = 2_000;
 const parallelResources = 8;
+/**
+ * A create request that began before the deletion can end after it, for example if a webhook is slow. Kubernetes waits
+ * this long before it starts. We start at once, and look for late objects afterward.
+ */
+const lateObjectsMs = 5_000;
+
+const isContent = ({ namespaced, verbs }: DiscoveredResource): boolean =>
+  namespaced && verbs.includes('delete') && verbs.includes('list');
 
 const isPods = ({ group, resource }: DiscoveredResource): boolean => group === '' && resource === 'pods';
 
@@ -29,7 +39,12 @@ const isLeaving = ({ metadata, spec }: Namespace): boolean =>
 export function namespaceController(context: ControllerContext): Controller {
   const client = context.client.resource(namespaces);
   const emptier = new NamespaceEmptier(context);
-  return reconciler(context, {
+  const sweeps = keyReconciler(context, {
+    name: 'namespace-late-objects',
+    workers: 1,
+    reconcile: (name, signal) => emptier.deleteLateObjects(name, signal),
+  });
+  const deletions = reconciler(context, {
     name: 'namespace',
     for: namespaces,
     only: isLeaving,
@@ -37,9 +52,13 @@ export function namespaceController(context: ControllerContext): Controller {
       // Read the namespace from the API server. The cache may still show a deleted namespace after its name was reused,
       // and we would then empty the new one.
       const namespace = await ifFound(client.get(name));
-      return namespace && isLeaving(namespace) ? ifFound(emptier.empty(namespace, name, signal)) : undefined;
+      if (!namespace || !isLeaving(namespace)) return undefined;
+      const again = await ifFound(emptier.empty(namespace, name, signal));
+      if (!again) sweeps.enqueue(name, lateObjectsMs);
+      return again;
     },
   });
+  return combinedController(deletions, sweeps);
 }
 
 class NamespaceEmptier {
@@ -53,9 +72,7 @@ class NamespaceEmptier {
 
   async empty(namespace: Namespace, name: string, signal: AbortSignal): Promise<Requeue> {
     const discovery = await discoverResources(this.#client, signal);
-    const resources = discovery.resources.filter(
-      (r) => r.namespaced && r.verbs.includes('delete') && r.verbs.includes('list'),
-    );
+    const resources = discovery.resources.filter(isContent);
     const deleteFailures: string[] = [];
     const remaining = new Map<string, (KubeObject['metadata'] | undefined)[]>();
     const emptyAll = async (work: DiscoveredResource[]): Promise<void> => {
@@ -90,6 +107,23 @@ class NamespaceEmptier {
     if (isEmptied(findings)) return this.#finalize(marked, name);
     const isHeld = [...remaining.values()].flat().every((metadata) => (metadata?.finalizers ?? []).length > 0);
     return { requeueAfterMs: remaining.size > 0 && isHeld ? laterMs : soonMs };
+  }
+
+  /** Deletes the objects in a namespace that no longer exists. */
+  async deleteLateObjects(namespace: string, signal: AbortSignal): Promise<void> {
+    const findNamespace = (): Promise<Namespace | undefined> =>
+      ifFound(this.#client.resource(namespaces).get(namespace));
+    if (await findNamespace()) return;
+    const { resources } = await discoverResources(this.#client, signal);
+    for (const resource of resources.filter(isContent)) {
+      const client = this.#client.resource<KubeObject>(resource, { metadataOnly: true });
+      const late = await ifFound(client.list({ namespace }));
+      for (const { metadata: { name = '', uid } = {} } of late?.items ?? []) {
+        // Check again after the list, because the object may belong to a new namespace with the same name.
+        if (await findNamespace()) return;
+        await ifFound(client.delete(name, namespace, { propagationPolicy: 'Background', preconditions: { uid } }));
+      }
+    }
   }
 
   /** Deletes the objects of one resource and returns the remaining ones. */

@@ -1,0 +1,35 @@
+import t from 'tap';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { configMaps, namespaces } from '../../../client/resources.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { startCluster } from '../testing/cluster.ts';
+
+void t.test('an object that is stored after its namespace is gone is deleted, unless the name is reused', async (t) => {
+  const sweeps: (() => void)[] = [];
+  const after: Clock['after'] = (ms, action) => {
+    if (ms !== 5_000) return systemClock.after(ms, action);
+    sweeps.push(action);
+    return () => {};
+  };
+  const clock = { ...systemClock, after };
+  const { server, store } = await startCluster(t, { controllers: ['namespace-controller'], leaderElect: false, clock });
+  const names = ['reused', 'gone'];
+  for (const name of names) {
+    store.create(namespaces, '', { metadata: { name } });
+    store.delete(namespaces, '', name, undefined);
+  }
+  await eventually('both are finalized', () => sweeps.length === 2);
+  store.create(configMaps, 'gone', { metadata: { name: 'late' } });
+  server.intercept = (_, path) => {
+    if (path !== '/api/v1/namespaces/reused/configmaps') return undefined;
+    store.create(namespaces, '', { metadata: { name: 'reused' } });
+    store.create(configMaps, 'reused', { metadata: { name: 'new' } });
+    return undefined;
+  };
+  for (const sweep of sweeps) sweep();
+  await eventually('the late object is deleted', () => !store.find(configMaps, 'gone', 'late'));
+  await eventually('the name is reused', () => store.find(namespaces, '', 'reused'));
+  await sleep(200);
+  t.ok(store.find(configMaps, 'reused', 'new'));
+});
