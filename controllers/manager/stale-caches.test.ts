@@ -5,10 +5,14 @@
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { Test } from 'tap';
+import { isReady } from '../../api/meta/conditions.ts';
+import type { Node } from '../../api/types/core-v1.ts';
 import { sleep } from '../../base/clock.ts';
 import {
   configMaps,
+  leases,
   namespaces,
+  nodes,
   persistentVolumeClaims,
   persistentVolumes,
   secrets,
@@ -105,4 +109,17 @@ void t.test('a token is not deleted while its new service account is missing fro
   const data = (): Record<string, string> | undefined =>
     (store.get(secrets, 'default', 'token') as { data?: Record<string, string> }).data;
   await eventually('it has a token', () => data()?.['token'] !== undefined);
+});
+
+void t.test('a node stays ready while the renewal of its Lease is missing from the cache', async (test) => {
+  const settings = { nodeMonitorPeriodMs: 20, nodeMonitorGraceMs: 100 };
+  const { store, create, freeze } = await start(test, 'node-lifecycle-controller', settings);
+  await freeze('/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases');
+  const lease = { metadata: { name: 'alive' }, spec: { renewTime: '2026-01-01T00:00:00Z' } };
+  store.create(leases, 'kube-node-lease', lease);
+  for (const name of ['alive', 'dead'])
+    create(nodes, { metadata: { name }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+  const node = (name: string): Node => store.get(nodes, '', name);
+  await eventually('the node without a Lease is not ready', () => !isReady(node('dead')));
+  test.ok(isReady(node('alive')));
 });

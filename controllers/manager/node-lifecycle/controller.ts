@@ -1,7 +1,7 @@
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
-import { messageOf } from '../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { leases, nodes } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -72,14 +72,15 @@ class NodeMonitor {
     const nowMs = clock.monotonicMs();
     const now = rfc3339(clock.nowMs());
     const silent: SilentNode[] = [];
-    const all = this.#nodes.list().map((node) => {
+    const checks = this.#nodes.list().map(async (node) => {
       const silentMs = nowMs - this.#updateHealth(node, nowMs).heardAtMs;
       const conditions = silentConditions(node, silentMs, settings.nodeMonitorGraceMs, now);
-      if (!conditions) return node;
+      if (!conditions || (await this.#isLeaseStale(keyOf(node)))) return node;
       const marked = { ...node, status: { ...node.status, conditions } };
       silent.push({ node: marked, silentMs });
       return marked;
     });
+    const all = await Promise.all(checks);
     // Plan the evictions before writing the new conditions, so that each node gets all of its taints in one update.
     const plan = planEvictions({
       nodes: all,
@@ -95,6 +96,13 @@ class NodeMonitor {
       await this.#markSilent(each);
     }
     return all.filter((node) => readyStatus(node) !== 'True');
+  }
+
+  /** True if the server has a renewal that our cache lacks. A lagging watch must not make healthy nodes look dead. */
+  async #isLeaseStale(name: string): Promise<boolean> {
+    const cached = this.#leases.get(name, 'kube-node-lease');
+    const live = await ifFound(this.#context.client.resource(leases).get(name, 'kube-node-lease'));
+    return live !== undefined && live.spec?.renewTime !== cached?.spec?.renewTime;
   }
 
   #updateHealth(node: Node, nowMs: number): Health {
