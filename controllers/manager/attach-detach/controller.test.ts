@@ -196,3 +196,27 @@ void t.test('events tell a pod once why its volume is not attached, and when it 
   const waits = '1 FailedAttachVolume Cannot attach volume "pv" to node n2: it must first be detached from node n1';
   t.strictSame(eventsOf('n2').sort(), [waits, `${waits}, where it is used by n1`]);
 });
+
+const podUsing = (claimName: string) => ({
+  metadata: { name: 'second' },
+  spec: { nodeName: 'n2', volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] },
+});
+
+void t.test('a claim that names a volume gets no attachment until it is bound', async (t) => {
+  const { create, patch, attachments } = await withMountedVolume(t);
+  create(persistentVolumeClaims, { metadata: { name: 'd' }, spec: { volumeName: 'pv' }, status: { phase: 'Pending' } });
+  create(pods, podUsing('d'));
+  await sleep(200);
+  t.equal(attachments().length, 1);
+  patch(persistentVolumeClaims, 'd', { status: { phase: 'Bound' } });
+  await eventually('it is attached', () => attachments().length === 2);
+});
+
+void t.test('a ReadWriteOnce disk with two PersistentVolumes is attached to one node', async (t) => {
+  const { store, create, list, attachments } = await withMountedVolume(t, systemClock, ['ReadWriteOnce']);
+  create(persistentVolumes, { ...store.get(persistentVolumes, '', 'pv'), metadata: { name: 'copy' } });
+  create(persistentVolumeClaims, { metadata: { name: 'd' }, spec: { volumeName: 'copy' } });
+  create(pods, podUsing('d'));
+  await eventually('the pod is handled', () => list(events).length > 0 || attachments().length > 1);
+  t.equal(attachments().length, 1);
+});

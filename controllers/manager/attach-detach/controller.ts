@@ -51,6 +51,10 @@ function isDone(pod: Pod): boolean {
   return isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && isIdle);
 }
 
+/** Returns '' for a pending claim, because the volume that it names may belong to another claim. */
+const boundVolumeOf = (claim: PersistentVolumeClaim | undefined): string =>
+  claim?.status?.phase === 'Pending' ? '' : (claim?.spec?.volumeName ?? '');
+
 /** The wanted attachments by name: one per volume and node, if a pod on that node needs the volume. */
 function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment> {
   const wanted = new Map<string, WantedAttachment>();
@@ -58,7 +62,7 @@ function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment
     const nodeName = pod.spec?.nodeName;
     if (!nodeName || isDone(pod)) continue;
     for (const name of new Set(claimNamesOf(pod))) {
-      const volumeName = input.claimNamed(pod.metadata?.namespace ?? '', name)?.spec?.volumeName ?? '';
+      const volumeName = boundVolumeOf(input.claimNamed(pod.metadata?.namespace ?? '', name));
       const csi = input.volumeNamed(volumeName)?.spec?.csi;
       if (!csi || input.driverNamed(csi.driver)?.spec.attachRequired === false) continue;
       const attachment = attachmentFor(csi, volumeName, nodeName);
@@ -91,12 +95,14 @@ function holdersOf(
   missing: readonly VolumeAttachment[],
   existing: readonly VolumeAttachment[],
   volumeNamed: AttachmentInput['volumeNamed'],
+  uniqueNameOf: (attachment: VolumeAttachment) => string,
 ): Map<string, VolumeAttachment> {
-  const byVolume = grouped([...existing, ...missing], volumeOf);
+  // Several PersistentVolumes can name the same disk.
+  const byVolume = grouped([...existing, ...missing], uniqueNameOf);
   const holders = new Map<string, VolumeAttachment>();
   for (const each of missing) {
     const modes = volumeNamed(volumeOf(each))?.spec?.accessModes;
-    const holder = byVolume.get(volumeOf(each))?.[0] ?? each;
+    const holder = byVolume.get(uniqueNameOf(each))?.[0] ?? each;
     if (modes?.every((mode) => mode.startsWith('ReadWriteOnce')) && keyOf(holder) !== keyOf(each))
       holders.set(keyOf(each), holder);
   }
@@ -140,7 +146,7 @@ const watches = [
   }),
   watch(persistentVolumeClaims, {
     on: ['added', 'updated'],
-    when: ({ spec }, before) => spec?.volumeName !== before?.spec?.volumeName,
+    when: (claim, before) => boundVolumeOf(claim) !== boundVolumeOf(before),
     wakes,
   }),
   watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
@@ -207,7 +213,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       );
       // list from the API server, because the cache may lack an attachment that the last reconcile created
       const existing = missing.length > 0 ? (await resource.list()).items : [];
-      const holders = holdersOf(missing, existing, volumeNamed);
+      const holders = holdersOf(missing, existing, volumeNamed, uniqueNameOf);
       recordEvents({ wanted, holders, attachmentNamed: (name) => attachments.get(name) });
       for (const { metadata, spec } of missing.filter((each) => !holders.has(keyOf(each))))
         await resource.create({ metadata, spec }).catch(note);
