@@ -221,7 +221,7 @@ void t.test('without a leader, saving a snapshot works but backUp fails', async 
   await cluster.stopMember(2);
   await eventually('the remaining member has no leader', () => cluster.running[0]!.status().leader === '', timeoutMs);
   const address = addressOf(cluster.clientUrl(0));
-  await t.rejects(backUp({ address, directory, keep: 2, signal: never }), /etcdserver: no leader/);
+  await t.rejects(backUp({ address, directory, keep: 2, signal: never }), /etcdserver: no leader.*snapshot save/s);
   const file = join(directory, 'last.db');
   await saveSnapshot({ address, file, signal: never });
   t.ok(statSync(file).size > 4096);

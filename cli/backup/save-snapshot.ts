@@ -129,7 +129,10 @@ export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
     if (address.isLocal === true && failures.every(isRefused)) {
       throw new UserError('no replica is running; start them with `kuorum up`');
     }
-    throw new UserError(failures.map(messageOf).join('\n  '));
+    const lines = failures.map(messageOf);
+    if (options.upToDate === true && lines.some((line) => line.endsWith('no leader')))
+      lines.push('`kuorum snapshot save FILE` works without a leader, but its file may lack the newest writes');
+    throw new UserError(lines.join('\n  '));
   } finally {
     await rm(part, { force: true }).catch(() => {});
   }
