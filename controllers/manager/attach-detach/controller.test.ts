@@ -220,3 +220,17 @@ void t.test('a ReadWriteOnce disk with two PersistentVolumes is attached to one 
   await eventually('the pod is handled', () => list(events).length > 0 || attachments().length > 1);
   t.equal(attachments().length, 1);
 });
+
+void t.test('a volume stays attached while its use by the node is missing from the cache', async (t) => {
+  const { server, patch, attachments } = await withMountedVolume(t);
+  patch(nodes, 'n1', { status: { volumesInUse: [] } });
+  await sleep(200);
+  server.intercept = (_, path) =>
+    path === '/api/v1/nodes' ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
+  server.dropWatches();
+  patch(nodes, 'n1', { status: { volumesInUse: ['kubernetes.io/csi/disks^v'] } });
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  const reads = () => server.requests.filter((line) => line === 'GET /api/v1/nodes/n1').length;
+  await eventually('the pod is handled', () => reads() > 1 || attachments().length === 0);
+  t.equal(attachments().length, 1);
+});

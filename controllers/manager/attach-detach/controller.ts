@@ -90,6 +90,18 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
 }
 
+/** Checks the node on the server first, because the cache may not show yet that the node uses the volume. */
+async function detach(
+  client: KubeClient,
+  attachment: VolumeAttachment,
+  isDue: (attachment: VolumeAttachment, node?: Node) => boolean,
+): Promise<void> {
+  const { nodeName } = attachment.spec;
+  const node = await ifFound(client.resource(nodes).get(nodeName));
+  if (!isDue(attachment, node)) throw new Error(`node ${nodeName} still uses volume "${volumeOf(attachment)}"`);
+  await ifFound(client.resource(volumeAttachments).delete(keyOf(attachment)));
+}
+
 /** Maps the name of each attachment that must wait to the attachment that holds its ReadWriteOnce volume. */
 function holdersOf(
   missing: readonly VolumeAttachment[],
@@ -190,12 +202,12 @@ export function attachDetachController(context: ControllerContext): Controller {
       knownNodes = nodesOf(ours, hosts, knownNodes);
       const unwanted = ours.filter((each) => !wanted.has(keyOf(each)));
       deadlinesMs = new Map(unwanted.map(keyOf).map((name) => [name, deadlinesMs.get(name) ?? nowMs + unmountMsMax]));
-      const due = new Set<VolumeAttachment>();
-      for (const each of unwanted) {
-        const leftMs = (deadlinesMs.get(keyOf(each)) ?? 0) - nowMs;
-        if (mayDetach(knownNodes.get(each.spec.nodeName), uniqueNameOf(each), leftMs)) due.add(each);
-        else if (leftMs > 0) controller.enqueue(everything, leftMs);
-      }
+      const leftMsOf = (each: VolumeAttachment): number => (deadlinesMs.get(keyOf(each)) ?? 0) - nowMs;
+      const isDue = (each: VolumeAttachment, node?: Node): boolean =>
+        mayDetach(node, uniqueNameOf(each), leftMsOf(each));
+      const due = new Set(unwanted.filter((each) => isDue(each, knownNodes.get(each.spec.nodeName))));
+      for (const each of unwanted)
+        if (!due.has(each) && leftMsOf(each) > 0) controller.enqueue(everything, leftMsOf(each));
       const attached = grouped(
         ours.filter((each) => each.status?.attached && !due.has(each)),
         ({ spec }) => spec.nodeName,
@@ -206,7 +218,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       // Write the status first, so that no kubelet mounts a volume that is being detached.
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
-      for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);
+      for (const each of due) await detach(client, each, isDue).catch(note);
       // An unmanaged node gets no new attachments, but keeps those that its pods use.
       const missing = [...wanted.values()].filter(
         (each) => !attachments.get(keyOf(each)) && isManaged(hosts.get(each.spec.nodeName)),
