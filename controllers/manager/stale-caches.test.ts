@@ -10,6 +10,7 @@ import type { Node } from '../../api/types/core-v1.ts';
 import { sleep } from '../../base/clock.ts';
 import {
   configMaps,
+  endpoints,
   leases,
   namespaces,
   nodes,
@@ -17,6 +18,9 @@ import {
   persistentVolumes,
   secrets,
   serviceAccounts,
+  services,
+  pods,
+  resourceClaims,
 } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
@@ -122,4 +126,29 @@ void t.test('a node stays ready while the renewal of its Lease is missing from t
   const node = (name: string): Node => store.get(nodes, '', name);
   await eventually('the node without a Lease is not ready', () => !isReady(node('dead')));
   test.ok(isReady(node('alive')));
+});
+
+void t.test('Endpoints are deleted if they reach the cache after the deletion of their Service', async (test) => {
+  const { store, server, create, list, freeze } = await start(test, 'endpoints-controller');
+  await freeze('/api/v1/endpoints');
+  create(services, { metadata: { name: 'web' }, spec: { selector: { app: 'web' } } });
+  await eventually('they exist', () => list(endpoints).length === 1);
+  store.delete(services, 'default', 'web', undefined);
+  await sleep(200);
+  server.intercept = () => undefined;
+  await test.resolves(eventually('they are gone', () => list(endpoints).length === 0));
+});
+
+void t.test('a recreated pod keeps its devices while the cache still shows the old pod', async (test) => {
+  const { store, create, list, freeze } = await start(test, 'resourceclaim-controller');
+  create(pods, { metadata: { name: 'p' } });
+  await sleep(200);
+  await freeze('/api/v1/pods');
+  store.delete(pods, 'default', 'p', undefined);
+  create(pods, { metadata: { name: 'p', uid: 'p' } });
+  const reservedFor = ['p', 'gone'].map((name) => ({ resource: 'pods', name, uid: name }));
+  create(resourceClaims, { metadata: { name: 'c' }, status: { reservedFor } });
+  const users = () => (list(resourceClaims)[0]?.status?.reservedFor ?? []).map(({ name }) => name);
+  await eventually('the claim is handled', () => !users().includes('gone'));
+  test.strictSame(users(), ['p']);
 });

@@ -22,6 +22,8 @@ export function endpointsController(context: ControllerContext): Controller {
   const abandoned = new Map<string, string | undefined>();
   /** the keys of Endpoints that we have updated, until the cache shows the update */
   const updated = new Set<string>();
+  /** the keys of Endpoints that we have created, until the cache shows them */
+  const created = new Set<string>();
   const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
   return reconciler(context, {
     name: 'endpoints',
@@ -29,6 +31,8 @@ export function endpointsController(context: ControllerContext): Controller {
     watches: [
       podsOfServices(informers.informer(services).lister),
       watch(endpoints, { on: ['deleted'], wakes: keyOf }),
+      // the Service may be deleted before its new Endpoints reach the cache
+      watch(endpoints, { on: ['added'], when: (object) => created.delete(keyOf(object)), wakes: keyOf }),
       // sync again when our update reaches the cache, because a sync in between saw the old Endpoints
       watch(endpoints, { on: ['updated'], when: (object) => updated.delete(keyOf(object)), wakes: keyOf }),
     ],
@@ -49,9 +53,12 @@ export function endpointsController(context: ControllerContext): Controller {
         return;
       }
       if (service.metadata?.deletionTimestamp) return;
+      const isRepeated = created.has(key);
+      created.add(key);
       try {
         await resource.create(object, service.metadata?.namespace);
       } catch (error) {
+        if (!isRepeated) created.delete(key);
         // ignore the error if the namespace is being deleted, because the Service will be deleted too
         if (!isNamespaceTerminating(error)) throw error;
       }

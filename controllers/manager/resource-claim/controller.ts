@@ -197,7 +197,8 @@ class PodClaims {
   /** Asks the server about unknown pods, because the scheduler may reserve a claim before our cache shows the pod. */
   async #isRunning({ name, uid }: ResourceClaimConsumerReference, namespace: string): Promise<boolean> {
     if (this.#gone.has(uid)) return false;
-    const pod = this.pods.lister.get(name, namespace) ?? (await ifFound(this.#podClient.get(name, namespace)));
+    const cached = this.pods.lister.get(name, namespace);
+    const pod = cached?.metadata?.uid === uid ? cached : await ifFound(this.#podClient.get(name, namespace));
     return pod !== undefined && pod.metadata?.uid === uid && !isPodOver(pod);
   }
 }
