@@ -15,7 +15,7 @@ import { tablePrinter } from './printers/table-printer.ts';
 import { SharedLeases } from './storage/shared-leases.ts';
 import { authorizeAs } from './authorization/authorization-stage.ts';
 import { AdmissionChain } from './objects/admission-chain.ts';
-import { definitionLifecycle } from './custom/definition-lifecycle.ts';
+import { definitionLifecycle, definitionRecheck } from './custom/definition-lifecycle.ts';
 import { resourceClaimPermissions } from './admission/resource-claim-permissions.ts';
 import { chosenPlugins } from './admission/plugins.ts';
 import { KubeletConnections } from './kubelet/kubelet-connections.ts';
@@ -65,6 +65,7 @@ export function createServices(foundation: ServiceDependencies): EndpointService
         }),
       ),
       ...auth.admission,
+      definitionRecheck(objects),
     ]),
     egress,
     simulatedHistory: new SimulatedHistory(objects, systemClock),

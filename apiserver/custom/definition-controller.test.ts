@@ -1,6 +1,9 @@
 import t from 'tap';
+import type { Test } from 'tap';
 import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
+import { AdmissionChain } from '../objects/admission-chain.ts';
+import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { InternalObjectStore } from '../objects/internal-object-store.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
@@ -33,4 +36,48 @@ void t.test('a definition is established while the clean-up of another one hangs
     release();
   }
   await eventually('the first definition is gone', async () => (await admin.request('GET', path)).status === 404);
+});
+
+async function withDefinition(t: Test) {
+  const server = await startTestServer({ etcdClient: new MemoryEtcd().client() });
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  await admin.request('POST', definitionsPath, { body: cronTabs() });
+  await waitServed(admin, 'crontabs.stable.example.com');
+  const path = `${definitionsPath}/crontabs.stable.example.com`;
+  const remove = async (): Promise<void> => {
+    await admin.request('DELETE', path);
+    await eventually('the definition is gone', async () => (await admin.request('GET', path)).status === 404);
+  };
+  return { admin, path, remove };
+}
+
+void t.test('a constantly updated definition is deleted', async (t) => {
+  const { admin, path, remove } = await withDefinition(t);
+  const update = Reflect.get(InternalObjectStore.prototype, 'update');
+  let writes = 0;
+  t.capture(
+    InternalObjectStore.prototype,
+    'update',
+    async function (this: InternalObjectStore, ...args: Parameters<typeof update>) {
+      const body = { metadata: { annotations: { writes: String(writes++) } } };
+      await admin.request('PATCH', path, { body, contentType: 'application/merge-patch+json' });
+      return update.apply(this, args);
+    },
+  );
+  await t.resolves(remove());
+});
+
+void t.test('an object is refused if its definition is deleted during admission', async (t) => {
+  const { admin, remove } = await withDefinition(t);
+  const validate = Reflect.get(AdmissionChain.prototype, 'validate');
+  t.capture(AdmissionChain.prototype, 'validate', async function (this: AdmissionChain, request: AdmissionRequest) {
+    if (request.name === 'late') await remove();
+    return validate.call(this, request);
+  });
+  const body = { apiVersion: 'stable.example.com/v1', kind: 'CronTab', metadata: { name: 'late' } };
+  t.equal(
+    (await admin.request('POST', '/apis/stable.example.com/v1/namespaces/default/crontabs', { body })).status,
+    403,
+  );
 });

@@ -48,6 +48,7 @@ const othersOfGroup = (
 
 /**
  * Runs in every API server at once. That is safe, because a write fails if the CRD has changed since it was read.
+ * The writes of a clean-up only check that it is still due.
  */
 export class DefinitionController {
   readonly #options: DefinitionControllerOptions;
@@ -166,33 +167,55 @@ export class DefinitionController {
     if (established !== undefined) await this.#writeStatus(definition, established);
   }
 
-  async #writeStatus(
+  async #writeStatus(definition: CustomResourceDefinition, status: CustomResourceDefinitionStatus): Promise<void> {
+    await this.#options.objects.update(group, resource, { ...definition, status }, 'status');
+  }
+
+  /**
+   * Sets the Terminating condition; 'False' also removes our finalizer. Other clients' updates do not hold this up.
+   * Throws a conflict if another server has finished the clean-up.
+   */
+  async #markTerminating(
     definition: CustomResourceDefinition,
-    status: CustomResourceDefinitionStatus,
-    metadata = definition.metadata,
-  ): Promise<CustomResourceDefinition> {
-    const object = { ...definition, metadata, status } as unknown as KubeObject;
-    return (await this.#options.objects.update(
-      group,
-      resource,
-      object,
-      'status',
-    )) as unknown as CustomResourceDefinition;
+    condition: { status: 'True' | 'False'; reason: string; message: string },
+    now: string,
+  ): Promise<void> {
+    const { objects } = this.#options;
+    const { name = '', uid } = definition.metadata ?? {};
+    const mark = (object: KubeObject): KubeObject => {
+      const latest = object as unknown as CustomResourceDefinition;
+      const { metadata, status } = latest;
+      if (metadata?.uid !== uid || !metadata?.finalizers?.includes(cleanupFinalizer))
+        throw new StatusError(409, 'Conflict', 'the definition is already finalized');
+      if (isTrue(latest, 'Established') !== isTrue(definition, 'Established'))
+        throw new StatusError(409, 'Conflict', 'the definition has just been established');
+      const finalizers = metadata.finalizers.filter((each) => condition.status === 'True' || each !== cleanupFinalizer);
+      return {
+        ...object,
+        metadata: { ...metadata, finalizers },
+        status: withCondition(status, { type: 'Terminating', ...condition }, now),
+      };
+    };
+    try {
+      // Try `update` first, because it does not copy the schemas.
+      await objects.update(group, resource, mark((await objects.get(group, resource, '', name)) ?? {}), 'status');
+    } catch (error) {
+      if (!(error instanceof StatusError) || error.code !== 409) throw error;
+      await objects.changeStatus(group, resource, '', name, mark);
+      // `changeStatus` ignores a missing definition, but its clean-up must stop.
+      if ((await objects.get(group, resource, '', name))?.metadata?.uid !== uid) throw error;
+    }
   }
 
   async #finalize(definition: CustomResourceDefinition, now: string, gatePass: GatePass): Promise<void> {
-    let current = definition;
     let ended = { reason: 'NeverEstablished', message: 'resource was never established' };
     if (isTrue(definition, 'Established')) {
       const progress = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' };
-      const marked = withCondition(current.status, { type: 'Terminating', status: 'True', ...progress }, now);
-      current = await this.#writeStatus(current, marked);
-      if ((await this.#deleteInstances(current, gatePass)) > 0) return;
+      await this.#markTerminating(definition, { status: 'True', ...progress }, now);
+      if ((await this.#deleteInstances(definition, gatePass)) > 0) return;
       ended = { reason: 'InstanceDeletionCompleted', message: 'removed all instances' };
     }
-    const status = withCondition(current.status, { type: 'Terminating', status: 'False', ...ended }, now);
-    const finalizers = (current.metadata?.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
-    await this.#writeStatus(current, status, { ...current.metadata, finalizers });
+    await this.#markTerminating(definition, { status: 'False', ...ended }, now);
   }
 
   /** Deletes the objects of a definition. Returns the number of remaining ones, which wait for finalizers. */
