@@ -1,6 +1,7 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
 import type { OwnerReference } from '../../api/types/meta-v1.ts';
 import { isInvalid, isNotFound } from '../../client/api-errors.ts';
+import { replaceLists } from '../../client/conflicts.ts';
 import { apiVersionOf } from '../../client/resources.ts';
 import { controllerOf } from '../../client/types.ts';
 import type { KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
@@ -98,15 +99,12 @@ export async function patchOwners<T extends KubeObject>(
   ownerReferences: OwnerReference[],
   finalizers?: string[],
 ): Promise<T | undefined> {
-  const { name = '', namespace, uid, resourceVersion } = object.metadata ?? {};
-  const owners = ownerReferences.length === 0 ? null : ownerReferences;
+  const lists = {
+    ownerReferences: ownerReferences.length === 0 ? null : ownerReferences,
+    ...(finalizers && { finalizers }),
+  };
   try {
-    return await resource.patch(
-      name,
-      'merge',
-      { metadata: { uid, resourceVersion, ownerReferences: owners, finalizers } },
-      namespace,
-    );
+    return await replaceLists(resource, object, 'metadata', lists, ['/metadata/labels', '/metadata/deletionTimestamp']);
   } catch (error) {
     // 422 means that the object was recreated with another uid, or that the owner references are now invalid.
     if (isNotFound(error) || isInvalid(error)) return undefined;

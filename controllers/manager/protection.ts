@@ -1,4 +1,5 @@
 import { ifFound } from '../../client/api-errors.ts';
+import { replaceLists } from '../../client/conflicts.ts';
 import { keyOf } from '../../client/types.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
@@ -15,6 +16,8 @@ export interface Protection<T extends KubeObject> {
    */
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
+  /** the object's own fields that `isUsed` reads */
+  readonly usageFields?: readonly `/status/${string}`[];
   /**
    * Returns extra watches that trigger a reconcile. `due` lists the keys of objects whose finalizer may have to change.
    */
@@ -27,7 +30,7 @@ export interface Protection<T extends KubeObject> {
  */
 export function protectionController<T extends KubeObject>(
   context: ControllerContext,
-  { name, for: ref, finalizer, isOptional = false, isUsed, watches }: Protection<T>,
+  { name, for: ref, finalizer, isOptional = false, isUsed, usageFields = [], watches }: Protection<T>,
 ): Controller {
   const informer = context.informers.informer(ref, { mayBeUnknown: isOptional });
   const isProtected = ({ metadata }: T): boolean => metadata?.finalizers?.includes(finalizer) === true;
@@ -42,7 +45,8 @@ export function protectionController<T extends KubeObject>(
       if (isDeleted(object) && (await isUsed(object))) return;
       const others = (object.metadata?.finalizers ?? []).filter((each) => each !== finalizer);
       const finalizers = isDeleted(object) ? others : [...others, finalizer];
-      await ifFound(context.client.resource(ref).update({ ...object, metadata: { ...object.metadata, finalizers } }));
+      const dependsOn = ['/metadata/deletionTimestamp' as const, ...usageFields];
+      await ifFound(replaceLists(context.client.resource(ref), object, 'metadata', { finalizers }, dependsOn));
     },
   });
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { sharedVolumesLabel, volumesFolderAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { ifFound, isConflict } from '../../../client/api-errors.ts';
+import { retryOnConflict } from '../../../client/conflicts.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
@@ -70,33 +71,27 @@ export async function removeNodes(client: KubeClient, names: readonly string[]):
   }
 }
 
-/** Returns false for a conflict, and throws all other errors. */
-function unlessConflict(error: unknown): false {
+function unlessConflict(error: unknown): void {
   if (!isConflict(error)) throw error;
-  return false;
 }
-
-const roundsMax = 20;
 
 /** Deletes the Node objects of nodes that are no longer configured, and gives the others their labels and taints. */
 export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
-  for (let round = 1; round <= roundsMax; round++) {
-    const { items } = await client.resource(nodes).list();
-    const own = config.machines && ownMachine(config.machines);
-    // with several machines, only patch this machine's nodes; the `link` component deletes those of removed machines
-    const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
-    const steps = own
-      ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))
-      : planNodes(config.nodes, items);
-    await removeNodes(
-      client,
-      steps.filter((step) => step.do === 'remove').map(({ name }) => name),
-    );
-    let isDone = true;
-    for (const { name, patch } of steps.filter((step) => step.do === 'patch')) {
-      const patched = ifFound(client.resource(nodes).patch(name, 'merge', patch));
-      if ((await patched.catch(round === roundsMax ? undefined : unlessConflict)) === false) isDone = false;
-    }
-    if (isDone) return;
-  }
+  const resource = client.resource(nodes);
+  const { items } = await resource.list();
+  const own = config.machines && ownMachine(config.machines);
+  // with several machines, only patch this machine's nodes; the `link` component deletes those of removed machines
+  const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
+  const plan = (all: Node[]): NodeStep[] =>
+    own ? planNodes({ ...config.nodes, count: Infinity }, all.filter(isOwn)) : planNodes(config.nodes, all);
+  await removeNodes(
+    client,
+    plan(items)
+      .filter((step) => step.do === 'remove')
+      .map(({ name }) => name),
+  );
+  const update = async (node: Node): Promise<void> => {
+    for (const step of plan([node])) if (step.do === 'patch') await resource.patch(step.name, 'merge', step.patch);
+  };
+  for (const node of items) await ifFound(retryOnConflict(resource, node, update));
 }

@@ -1,6 +1,7 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { ifFound } from '../../../client/api-errors.ts';
+import { replaceLists } from '../../../client/conflicts.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
 import { reconciler } from '../../manager/reconciler.ts';
@@ -29,7 +30,7 @@ export function cloudNodeLifecycleController(
     only: needsCheck,
     async reconcile(node, name) {
       const action = planLifecycle(node, await machineOf(node));
-      const { uid, resourceVersion } = node.metadata ?? {};
+      const { uid } = node.metadata ?? {};
       if (action === 'delete') {
         const text = `Deleting node ${name} because it does not exist in the cloud provider`;
         events.event(nodes, node, 'Normal', 'DeletingNode', text);
@@ -37,7 +38,7 @@ export function cloudNodeLifecycleController(
         return undefined;
       }
       if (action !== 'none') {
-        await client.patch(name, 'merge', { metadata: { resourceVersion }, spec: { taints: action.taints } });
+        await replaceLists(client, node, 'spec', { taints: action.taints }, ['/status/conditions']);
       }
       return isReady(node) ? undefined : { requeueAfterMs: nodeMonitorPeriodMs };
     },

@@ -1,3 +1,4 @@
+import { retryOnConflict } from '../../../client/conflicts.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
 import { reconciler } from '../../manager/reconciler.ts';
@@ -21,11 +22,13 @@ export function cloudNodeController(
     async reconcile(node, name) {
       const metadata = await instances.metadata(node);
       if (metadata === undefined) return undefined;
-      const { object, status } = planNode(node, metadata);
-      // write the addresses first: once the taint is gone, pods may be scheduled and need them
-      if (status) await client.patch(name, 'merge', { status }, '', 'status');
-      if (object) await client.patch(name, 'merge', object);
-      if (object?.spec?.taints) events.event(nodes, node, 'Normal', 'Synced', 'Node synced successfully');
+      await retryOnConflict(client, node, async (latest) => {
+        const { object, status } = planNode(latest, metadata);
+        // write the addresses first: once the taint is gone, pods may be scheduled and need them
+        if (status) await client.patch(name, 'merge', { status }, '', 'status');
+        if (object) await client.patch(name, 'merge', object);
+        if (object?.spec?.taints) events.event(nodes, node, 'Normal', 'Synced', 'Node synced successfully');
+      });
       return nodeStatusPeriodMs === undefined ? undefined : { requeueAfterMs: nodeStatusPeriodMs };
     },
   });

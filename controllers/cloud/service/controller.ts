@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LoadBalancerStatus, Node, Service } from '../../../api/types/core-v1.ts';
-import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder, EventType } from '../../../client/events.ts';
 import { nodes, services } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -112,7 +112,7 @@ class ServiceBalancers {
     if (isNew) {
       this.#recordEvent(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
       // add the finalizer first, so that deleting the Service cannot leave a load balancer behind
-      const stillExists = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
+      const stillExists = await this.#changeFinalizers(service, { finalizers: [balancerFinalizer] });
       if (!stillExists) return;
     }
     this.#known.set(key, { service });
@@ -127,26 +127,15 @@ class ServiceBalancers {
     await this.#balancers.delete(service);
     this.#known.delete(keyOf(service));
     if (!service.metadata?.deletionTimestamp) await this.#writeStatus(service, {});
-    await this.#changeFinalizers(service, (others) => others);
+    await this.#changeFinalizers(service, { '$deleteFromPrimitiveList/finalizers': [balancerFinalizer] });
     this.#recordEvent(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
-  /** `change` gets all finalizers but ours, and returns the new list. Resolves with false if the Service is gone. */
-  async #changeFinalizers(service: Service, change: (others: string[]) => string[]): Promise<boolean> {
+  /** `change` is a strategic patch of the metadata. Resolves with false if the Service is gone. */
+  async #changeFinalizers(service: Service, change: object): Promise<boolean> {
     const { name = '', namespace, uid } = service.metadata ?? {};
-    for (let latest: Service | undefined = service; latest !== undefined && latest.metadata?.uid === uid;) {
-      const { finalizers = [], resourceVersion } = latest.metadata ?? {};
-      const wanted = change(finalizers.filter((each) => each !== balancerFinalizer));
-      try {
-        await this.#client.patch(name, 'merge', { metadata: { resourceVersion, finalizers: wanted } }, namespace);
-        return true;
-      } catch (error) {
-        if (isNotFound(error)) return false;
-        if (!isConflict(error)) throw error;
-      }
-      latest = await ifFound(this.#client.get(name, namespace));
-    }
-    return false;
+    const patched = await ifFound(this.#client.patch(name, 'strategic', { metadata: { uid, ...change } }, namespace));
+    return patched !== undefined;
   }
 
   /** Resolves with true if the status has changed. */

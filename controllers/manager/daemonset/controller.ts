@@ -6,6 +6,7 @@ import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { daemonSets, nodes } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -142,6 +143,6 @@ class Daemons {
 
   async #writeStatus(set: DaemonSet, status: DaemonSetStatus): Promise<void> {
     if (sameStatus(set.status, status)) return;
-    this.#written.wrote(await this.#setClient.updateStatus({ ...set, status }));
+    this.#written.wrote(await overwriteStatus(this.#setClient, set, status));
   }
 }

@@ -1,6 +1,7 @@
 import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
 import { ifFound, isConflict, isNotFound, isPathNotFound } from '../../../client/api-errors.ts';
+import { replaceLists } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { apiVersionOf } from '../../../client/resources.ts';
 import type { KubeObject, ResourceClient, ResourceRef } from '../../../client/types.ts';
@@ -253,22 +254,8 @@ class GarbageCollector {
     field: 'ownerReferences' | 'finalizers',
     list: unknown[],
   ): Promise<void> {
-    const { name = '', namespace, uid, resourceVersion } = live;
-    const client = this.#clientOf(ref);
-    const value = list.length === 0 ? null : list;
-    try {
-      await ifFound(client.patch(name, 'merge', { metadata: { uid, resourceVersion, [field]: value } }, namespace));
-    } catch (error) {
-      if (!isConflict(error)) throw error;
-      // A constantly updated object would conflict forever, so compare only the list.
-      const path = `/metadata/${field}`;
-      const operations = [
-        { op: 'test', path: '/metadata/uid', value: uid },
-        { op: 'test', path, value: live[field] },
-        value ? { op: 'replace', path, value } : { op: 'remove', path },
-      ];
-      await ifFound(client.patch(name, 'json', operations, namespace));
-    }
+    const lists = { [field]: list.length === 0 ? null : list };
+    await ifFound(replaceLists(this.#clientOf(ref), { metadata: live }, 'metadata', lists));
   }
 
   async #delete(

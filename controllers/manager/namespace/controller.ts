@@ -2,6 +2,7 @@ import type { Namespace } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { ifFound, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { replaceLists, retryOnConflict } from '../../../client/conflicts.ts';
 import { discoverResources } from '../../../client/discovery.ts';
 import type { DiscoveredResource } from '../../../client/discovery.ts';
 import { namespaces, resourcePath } from '../../../client/resources.ts';
@@ -99,12 +100,9 @@ class NamespaceEmptier {
     const discoveryFailures = discovery.failures.map(({ groupVersion, message }) => `${groupVersion}: ${message}`);
     const findings = { discoveryFailures, deleteFailures: deleteFailures.sort(), remaining };
     const conditions = namespaceConditions(namespace, findings, rfc3339(this.#clock.nowMs()));
-    const marked = conditions
-      ? await this.#client
-          .resource(namespaces)
-          .updateStatus({ ...namespace, status: { ...namespace.status, conditions } })
-      : namespace;
-    if (isEmptied(findings)) return this.#finalize(marked, name);
+    const client = this.#client.resource(namespaces);
+    const marked = conditions ? await replaceLists(client, namespace, 'status', { conditions }) : namespace;
+    if (isEmptied(findings)) return retryOnConflict(client, marked, (latest) => this.#finalize(latest, name));
     const isHeld = [...remaining.values()].flat().every((metadata) => (metadata?.finalizers ?? []).length > 0);
     return { requeueAfterMs: remaining.size > 0 && isHeld ? laterMs : soonMs };
   }

@@ -1,7 +1,8 @@
 import type { Lease } from '../../../api/types/coordination-v1.ts';
-import type { Node } from '../../../api/types/core-v1.ts';
+import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
+import { replaceLists } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { leases, nodes } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -35,8 +36,9 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
 }
 
 interface SilentNode {
-  /** the node with its new conditions */
   readonly node: Node;
+  /** the node's new conditions */
+  readonly conditions: readonly NodeCondition[];
   readonly silentMs: number;
 }
 
@@ -76,9 +78,8 @@ class NodeMonitor {
       const silentMs = nowMs - this.#updateHealth(node, nowMs).heardAtMs;
       const conditions = silentConditions(node, silentMs, settings.nodeMonitorGraceMs, now);
       if (!conditions || (await this.#isLeaseStale(keyOf(node)))) return node;
-      const marked = { ...node, status: { ...node.status, conditions } };
-      silent.push({ node: marked, silentMs });
-      return marked;
+      silent.push({ node, conditions, silentMs });
+      return { ...node, status: { ...node.status, conditions } };
     });
     const all = await Promise.all(checks);
     // Plan the evictions before writing the new conditions, so that each node gets all of its taints in one update.
@@ -119,10 +120,10 @@ class NodeMonitor {
     this.#recorder.event(nodes, node, 'Normal', reason, `Node ${name} event: ${what} ${name} ${where} Controller`);
   }
 
-  async #markSilent({ node, silentMs }: SilentNode): Promise<void> {
+  async #markSilent({ node, conditions, silentMs }: SilentNode): Promise<void> {
     const name = node.metadata?.name ?? '';
     try {
-      await this.#nodeClient.updateStatus(node);
+      await replaceLists(this.#nodeClient, node, 'status', { conditions });
     } catch (error) {
       this.#context.log.warn(
         { node: name, error: messageOf(error) },
@@ -142,9 +143,7 @@ class NodeMonitor {
     // Until our first check, keep the taints that the previous leader set. Removing and adding them again would restart
     // the pods' `tolerationSeconds`.
     const taints = planTaints(node, this.#mayEvict?.has(name) ?? isEvicting(node), now);
-    if (taints) {
-      const { uid, resourceVersion } = node.metadata ?? {};
-      await this.#nodeClient.patch(name, 'merge', { metadata: { uid, resourceVersion }, spec: { taints } });
-    }
+    if (taints)
+      await replaceLists(this.#nodeClient, node, 'spec', { taints }, ['/status/conditions', '/spec/unschedulable']);
   }
 }

@@ -2,6 +2,7 @@ import { conditionOf, isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
+import { replaceLists } from '../../../client/conflicts.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import type { Reconciler } from '../key-reconciler.ts';
@@ -22,7 +23,7 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
       condition.type === 'Ready' ? { ...condition, status: 'False', lastTransitionTime: now } : condition,
     );
     try {
-      await client.resource(pods).updateStatus({ ...pod, status: { ...pod.status, conditions } });
+      await replaceLists(client.resource(pods), pod, 'status', { conditions });
       recorder.event(pods, pod, 'Warning', 'NodeNotReady', 'Node is not ready');
     } catch (error) {
       if (!isNotFound(error)) throw error;

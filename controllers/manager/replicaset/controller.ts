@@ -4,7 +4,8 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
-import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import { pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Lister, ResourceClient } from '../../../client/types.ts';
@@ -119,21 +120,7 @@ class Replicas {
 
   async #writeStatus(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     if (sameStatus(set.status, status)) return;
-    try {
-      await this.#setClient.updateStatus({ ...set, status });
-    } catch (error) {
-      if (isConflict(error)) await this.#writeStatusOfFresh(set, status);
-      else if (!isNotFound(error)) throw error;
-    }
-  }
-
-  /**
-   * Rereads the ReplicaSet and retries the status write once, like Kubernetes. Conflicts are common because Deployments
-   * scale their ReplicaSets. Scaling does not invalidate the pod counts in `status`.
-   */
-  async #writeStatusOfFresh(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
-    const { name = '', namespace, uid } = set.metadata ?? {};
-    const fresh = await this.#setClient.get(name, namespace);
-    if (fresh.metadata?.uid === uid) await this.#setClient.updateStatus({ ...fresh, status });
+    // Conflicts are common because Deployments scale their ReplicaSets. Scaling does not invalidate the pod counts.
+    await ifFound(overwriteStatus(this.#setClient, set, status));
   }
 }

@@ -1,6 +1,7 @@
 import type { ServiceCIDR } from '../../../api/types/networking-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { ifFound } from '../../../client/api-errors.ts';
+import { replaceLists } from '../../../client/conflicts.ts';
 import { ipAddresses, serviceCidrs } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -24,16 +25,18 @@ export function serviceCidrController(context: ControllerContext): Controller {
     ranges.lister.list().filter(isConcerned).map(keyOf);
 
   const carryOut = async (range: ServiceCIDR, step: Exclude<RangeStep, { action: 'wait' }>): Promise<void> => {
-    const { name = '', uid, resourceVersion, finalizers = [] } = range.metadata ?? {};
+    const { finalizers = [] } = range.metadata ?? {};
     if (step.action === 'report') {
       const condition = { type: 'Ready', lastTransitionTime: rfc3339(clock.nowMs()), ...step.ready };
       const others = (range.status?.conditions ?? []).filter(({ type }) => type !== condition.type);
-      await resource.updateStatus({ ...range, status: { conditions: [...others, condition] } });
+      await replaceLists(resource, range, 'status', { conditions: [...others, condition] }, [
+        '/metadata/deletionTimestamp',
+      ]);
       return;
     }
     const others = finalizers.filter((each) => each !== finalizer);
     const next = step.action === 'protect' ? [...others, finalizer] : others;
-    await resource.patch(name, 'merge', { metadata: { uid, resourceVersion, finalizers: next } });
+    await replaceLists(resource, range, 'metadata', { finalizers: next });
   };
 
   return reconciler(context, {

@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -201,6 +202,6 @@ class Members {
 
   async #writeStatus(set: StatefulSet, status: StatefulSetStatus): Promise<void> {
     if (sameStatus(set.status, status)) return;
-    this.#written.wrote(await this.#setClient.updateStatus({ ...set, status }));
+    this.#written.wrote(await overwriteStatus(this.#setClient, set, status));
   }
 }

@@ -45,6 +45,7 @@ export const volumeProtectionController = (context: ControllerContext): Controll
     for: persistentVolumes,
     finalizer: 'kubernetes.io/pv-protection',
     isUsed: isVolumeUsed,
+    usageFields: ['/status/phase'],
   });
 
 /** `kubernetes.io/vac-protection` blocks the deletion of a VolumeAttributesClass while a volume or claim uses it. */

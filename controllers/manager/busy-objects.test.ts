@@ -1,0 +1,91 @@
+import t from 'tap';
+import type { Test } from 'tap';
+import { ifFound } from '../../client/api-errors.ts';
+import {
+  namespaces,
+  nodes,
+  persistentVolumeClaims,
+  pods,
+  replicaSets,
+  serviceAccounts,
+} from '../../client/resources.ts';
+import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
+import { startTestServer, testLog } from '../../testing/api-server.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startControllerManager } from './controller-manager.ts';
+import { template } from './testing/cluster.ts';
+
+/** Starts a controller. Before and after each of its writes, another client patches the object `busy`. */
+async function start<B extends KubeObject>(test: Test, controller: string, busyRef: ResourceRef<B>) {
+  const server = await startTestServer();
+  const client = await server.kubeClient();
+  const busy = client.resource(busyRef);
+  const namespace = busyRef.namespaced ? 'default' : '';
+  let writes = 0;
+  const touch = () =>
+    ifFound(busy.patch('busy', 'merge', { metadata: { annotations: { writes: String(writes++) } } }, namespace));
+  const disturbed =
+    <A extends unknown[], R>(write: (...args: A) => Promise<R>) =>
+    async (...args: A) => {
+      await touch();
+      const result = await write(...args);
+      await touch();
+      return result;
+    };
+  const resource: KubeClient['resource'] = <T extends KubeObject>(ref: ResourceRef) => {
+    const own = client.resource<T>(ref);
+    if (ref !== busyRef) return own;
+    own.patch = disturbed(own.patch.bind(own));
+    own.update = disturbed(own.update.bind(own));
+    own.updateStatus = disturbed(own.updateStatus.bind(own));
+    return own;
+  };
+  const manager = startControllerManager({
+    client: { ...client, resource, scoped: undefined },
+    identity: 'm1',
+    leaderElect: false,
+    controllers: [controller],
+    settings: { nodeMonitorPeriodMs: 50, nodeMonitorGraceMs: 100 },
+    log: testLog,
+  });
+  test.teardown(async () => {
+    await manager.stop();
+    await server.stop();
+  });
+  return { client, busy, find: () => ifFound(busy.get('busy', namespace)) };
+}
+
+const metadata = { name: 'busy', labels: { app: 'web' } };
+
+void t.test('a constantly updated namespace is deleted', async (test) => {
+  const { busy, find } = await start(test, 'namespace-controller', namespaces);
+  await busy.create({ metadata });
+  await busy.delete('busy');
+  await test.resolves(eventually('it is gone', async () => !(await find())));
+});
+
+void t.test('a constantly updated claim is deleted', async (test) => {
+  const { busy, find } = await start(test, 'persistentvolumeclaim-protection-controller', persistentVolumeClaims);
+  await busy.create(
+    { metadata, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } } },
+    'default',
+  );
+  await busy.delete('busy', 'default');
+  await test.resolves(eventually('it is gone', async () => !(await find())));
+});
+
+void t.test('a constantly updated pod is adopted', async (test) => {
+  const { client, busy, find } = await start(test, 'replicaset-controller', pods);
+  await client.resource(serviceAccounts).create({ metadata: { name: 'web' } }, 'default');
+  await busy.create({ metadata, spec: { ...template('web').spec, serviceAccountName: 'web' } }, 'default');
+  const spec = { replicas: 2, selector: { matchLabels: metadata.labels }, template: template('web') };
+  await client.resource(replicaSets).create({ metadata, spec }, 'default');
+  await test.resolves(eventually('it has an owner', async () => Boolean((await find())?.metadata?.ownerReferences)));
+});
+
+void t.test('a constantly updated node without heartbeats is tainted', async (test) => {
+  const { busy, find } = await start(test, 'node-lifecycle-controller', nodes);
+  await busy.create({ metadata, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+  const isTainted = async () => ((await find())?.spec?.taints ?? []).some(({ key }) => key.endsWith('/unreachable'));
+  await test.resolves(eventually('it is tainted', isTainted));
+});
