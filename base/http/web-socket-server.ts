@@ -57,6 +57,13 @@ export function webSocketOf(
       webSocket.on('ping', (data: Buffer) => {
         if (webSocket.bufferedAmount <= unreadPongBytesMax) webSocket.pong(data);
       });
+      // Like Kubernetes, end the connection after our close frame. The Python client waits for input before it reads a
+      // frame, so it would miss frames that share a TLS record. We keep reading, because a reset would discard output.
+      const close = webSocket.close.bind(webSocket);
+      webSocket.close = (code, reason) => {
+        close(code, reason);
+        socket.end();
+      };
       // a pong needs no answer (RFC 6455, 5.5.3)
       const stopHeartbeats = clock.every(blockedHeartbeatMs, () => {
         if (webSocket.isPaused && webSocket.bufferedAmount === 0) webSocket.pong();
