@@ -141,6 +141,15 @@ void t.test('deletion', async (t) => {
     t.equal((await admin.request('GET', `${pods}/p`)).status, 404);
   });
 
+  await t.test('watches see the deletion timestamp of a pod that is removed at once', async (t) => {
+    const body = { metadata: { name: 'unbound' }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+    const since = (await admin.request('POST', pods, { body })).json.metadata?.resourceVersion ?? '';
+    t.equal((await admin.request('DELETE', `${pods}/unbound`)).status, 200);
+    t.equal((await admin.request('GET', `${pods}/unbound`)).status, 404);
+    const watch = await admin.fetch('GET', `${pods}?watch=true&timeoutSeconds=1&resourceVersion=${since}`);
+    t.match(await watch.text(), /"MODIFIED".*"deletionTimestamp".*\n.*"DELETED".*"deletionTimestamp"/);
+  });
+
   await t.test('finalizers keep an object until they are removed', async (t) => {
     await admin.request('POST', configMaps, { body: { metadata: { name: 'f', finalizers: ['example.com/x'] } } });
     await admin.request('DELETE', `${configMaps}/f`);

@@ -22,6 +22,7 @@ export async function deleteObject(
   const { admission, clock } = services;
   let shown: KubeObject | undefined;
   let deleted = false;
+  let marksFirst = false as boolean;
   const result = await storage.store.update(keyOfPlace(write), async (stored) => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
@@ -37,10 +38,28 @@ export async function deleteObject(
     shown = isShown ? toStored(entry, next, stored.object) : undefined;
     if (dryRun) return { object: stored.object, checksOnly: true };
     const allocator = entry.allocator && services.allocators[entry.allocator];
-    if (deleted) return { object: 'delete', ...allocator?.release(current) };
+    // operators recognize a deleted pod by its deletion timestamp, so watches must see it
+    marksFirst = isShown && current.metadata?.deletionTimestamp === undefined;
+    if (deleted && !marksFirst) return { object: 'delete', ...allocator?.release(current) };
     return { object: next === current ? stored.object : toStored(entry, next, stored.object) };
   });
+  if (marksFirst) return { object: await removeMarked(write, result.object), deleted };
   return { object: shown === undefined ? result.object : result.object.withObject(shown), deleted };
+}
+
+/** Removes an object that this request has marked as deleted, unless another request has removed it since. */
+async function removeMarked(write: ObjectWrite, marked: CachedObject): Promise<CachedObject> {
+  const gone = newNotFound(groupResourceOf(write.entry), write.name);
+  try {
+    const result = await write.storage.store.update(keyOfPlace(write), (stored) => {
+      if (stored === undefined || stored.object.metadata?.uid !== marked.object.metadata?.uid) throw gone;
+      return Promise.resolve({ object: 'delete' });
+    });
+    return result.object;
+  } catch (error) {
+    if (error === gone) return marked;
+    throw error;
+  }
 }
 
 export function checkPreconditions(
