@@ -5,6 +5,7 @@ import type { DeleteOptions } from '../../api/types/meta-v1.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
+import { EtcdError } from '../storage/etcd-client.ts';
 import { isGone } from './change-object.ts';
 import { keyOfPlace } from './get-object.ts';
 import { admissionRequest, type ObjectWrite } from './object-write.ts';
@@ -13,17 +14,22 @@ import { inRequestedVersion, toStored } from './stored-version.ts';
 const foreground = 'foregroundDeletion';
 const orphan = 'orphan';
 
-/** Deletes an object, and returns its last state. `deleted` is false if a finalizer or grace period delays removal. */
+/**
+ * Deletes an object, and returns its last state. `deleted` is false if a finalizer or grace period delays removal.
+ * A pod that is removed at once is first marked as deleted, because operators watch for its deletion timestamp. That
+ * write is skipped if the store has no room for it.
+ */
 export async function deleteObject(
   write: ObjectWrite,
   options: DeleteOptions = {},
+  hasRoom = true,
 ): Promise<{ object: CachedObject; deleted: boolean }> {
   const { entry, services, storage, name, dryRun } = write;
   const { admission, clock } = services;
   let shown: KubeObject | undefined;
   let deleted = false;
   let marksFirst = false as boolean;
-  const result = await storage.store.update(keyOfPlace(write), async (stored) => {
+  const update = storage.store.update(keyOfPlace(write), async (stored) => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
     checkPreconditions(entry, current, options);
@@ -38,11 +44,15 @@ export async function deleteObject(
     shown = isShown ? toStored(entry, next, stored.object) : undefined;
     if (dryRun) return { object: stored.object, checksOnly: true };
     const allocator = entry.allocator && services.allocators[entry.allocator];
-    // operators recognize a deleted pod by its deletion timestamp, so watches must see it
-    marksFirst = isShown && current.metadata?.deletionTimestamp === undefined;
+    marksFirst = hasRoom && isShown && current.metadata?.deletionTimestamp === undefined;
     if (deleted && !marksFirst) return { object: 'delete', ...allocator?.release(current) };
     return { object: next === current ? stored.object : toStored(entry, next, stored.object) };
   });
+  const result = await update.catch((error: unknown) => {
+    if (marksFirst && error instanceof EtcdError && ['no-space', 'too-large'].includes(error.kind)) return undefined;
+    throw error;
+  });
+  if (result === undefined) return deleteObject(write, options, false);
   if (marksFirst) return { object: await removeMarked(write, result.object), deleted };
   return { object: shown === undefined ? result.object : result.object.withObject(shown), deleted };
 }

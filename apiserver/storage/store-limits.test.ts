@@ -167,9 +167,12 @@ void t.test('a server starts on a full store, and writes work again after deleti
     admin.request('POST', `${core}/configmaps`, {
       body: { metadata: { generateName: 'c' }, data: { a: 'a'.repeat(bytes) } },
     });
-  let answer = await create(first.admin, 0);
+  await first.admin.request('POST', `${core}/serviceaccounts`, { body: { metadata: { name: 'default' } } });
+  const pod = { metadata: { name: 'pending' }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+  let answer = await first.admin.request('POST', `${core}/pods`, { body: pod });
   while (answer.status === 201) answer = await create(first.admin, 500_000);
   t.match(answer.text, /database space exceeded/);
+  t.equal((await first.admin.request('DELETE', `${core}/pods/pending`)).status, 200);
   await first.stop();
   const admin = await adminOn(t, url);
   t.equal((await admin.request('DELETE', `${core}/configmaps`)).status, 200);
