@@ -15,8 +15,12 @@ void t.test('writes from an outdated object succeed unless a relevant field has 
   t.strictSame((await replaceLists(client, old, 'spec', { taints }, ['/spec/unschedulable'])).spec?.taints, taints);
   await t.rejects(replaceLists(client, old, 'spec', { taints: [] }), conflict);
   t.equal((await replaceLists(client, old, 'metadata', { finalizers: null })).metadata?.finalizers, undefined);
-  t.strictSame((await overwriteStatus(client, old, { volumesInUse: ['v'] })).status?.volumesInUse, ['v']);
-  t.equal((await overwriteStatus(client, old, {})).status?.volumesInUse, undefined);
+  await t.rejects(replaceLists(client, old, 'spec', { podCIDRs: ['invalid'] }), { code: 422 });
+  const newer = await overwriteStatus(client, old, { volumesInUse: ['v'] });
+  t.strictSame(newer.status?.volumesInUse, ['v']);
+  await t.rejects(overwriteStatus(client, old, {}), conflict);
+  await client.patch('n', 'merge', { metadata: { labels: { a: 'c' } } });
+  t.equal((await overwriteStatus(client, newer, {})).status?.volumesInUse, undefined);
 
   await client.delete('n');
   await client.create({ metadata: { name: 'n' } });

@@ -23,27 +23,43 @@ export async function retryOnConflict<T extends KubeObject, R>(
   }
 }
 
-/** Writes the status even if the object has changed. Only for a status with one writer and no nested maps. */
-export function overwriteStatus<T extends KubeObject & { status?: object }>(
+const valueAt = (object: object, path: string): unknown =>
+  path
+    .split('/')
+    .slice(1)
+    .reduce<unknown>((value, field) => (value as Record<string, unknown> | undefined)?.[field], object) ?? null;
+
+/** After a conflict, writes values by path, provided that these paths and `dependsOn` are still as in `object`. */
+async function patchAfterConflict<T extends KubeObject>(
+  conflict: unknown,
   resource: ResourceClient<T>,
   object: T,
-  status: T['status'],
+  values: readonly { path: string; value: unknown }[],
+  dependsOn: readonly string[] = [],
 ): Promise<T> {
-  const { name = '', namespace, uid } = object.metadata ?? {};
-  return retryOnConflict(resource, object, (latest) => {
-    if (latest === object) return resource.updateStatus({ ...object, status });
-    const wanted: Record<string, unknown> = { ...status };
-    for (const field of Object.keys(latest.status ?? {})) wanted[field] ??= null;
-    return resource.patch(name, 'merge', { metadata: { uid }, status: wanted }, namespace, 'status');
+  if (!isConflict(conflict)) throw conflict;
+  const { name = '', namespace } = object.metadata ?? {};
+  const subresource = values[0]?.path.startsWith('/status') ? 'status' : '';
+  const paths = ['/metadata/uid', ...dependsOn, ...values.map(({ path }) => path)];
+  const tests = paths.map((path) => ({ op: 'test', path, value: valueAt(object, path) }));
+  const writes = values.map(({ path, value }) => ({ op: 'add', path, value }));
+  return resource.patch(name, 'json', [...tests, ...writes], namespace, subresource).catch((error: unknown) => {
+    // The server answers a failed test with 422 too, but names causes only for an invalid object.
+    throw isInvalid(error) && !error.status?.details?.causes?.length ? conflict : error;
   });
 }
 
-type Section = 'metadata' | 'spec' | 'status';
+/** Writes the status. Throws a conflict only if the status itself has changed since the object was read. */
+export const overwriteStatus = <T extends KubeObject & { status?: object }>(
+  resource: ResourceClient<T>,
+  object: T,
+  status: T['status'],
+): Promise<T> =>
+  resource
+    .updateStatus({ ...object, status })
+    .catch((error: unknown) => patchAfterConflict(error, resource, object, [{ path: '/status', value: status }]));
 
-function valueAt(object: object, path: string): unknown {
-  const [, section = '', field = ''] = path.split('/');
-  return (object as Record<string, Record<string, unknown> | undefined>)[section]?.[field] ?? null;
-}
+type Section = 'metadata' | 'spec' | 'status';
 
 /**
  * Replaces lists in one section of an object; null removes a list. Throws a conflict only if one of these lists, or a
@@ -63,14 +79,8 @@ export async function replaceLists<T extends KubeObject>(
   const metadata = { uid, resourceVersion, ...(section === 'metadata' && lists) };
   try {
     return await resource.patch(name, 'merge', { [section]: lists, metadata }, namespace, subresource);
-  } catch (conflict) {
-    if (!isConflict(conflict)) throw conflict;
-    const writes = Object.entries(lists).map(([field, value]) => ({ op: 'add', path: `/${section}/${field}`, value }));
-    const paths = ['/metadata/uid', ...dependsOn, ...writes.map(({ path }) => path)];
-    const tests = paths.map((path) => ({ op: 'test', path, value: valueAt(object, path) }));
-    return resource.patch(name, 'json', [...tests, ...writes], namespace, subresource).catch((error: unknown) => {
-      // The server answers a failed test with 422.
-      throw isInvalid(error) ? conflict : error;
-    });
+  } catch (error) {
+    const values = Object.entries(lists).map(([field, value]) => ({ path: `/${section}/${field}`, value }));
+    return patchAfterConflict(error, resource, object, values, dependsOn);
   }
 }

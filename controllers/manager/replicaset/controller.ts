@@ -5,7 +5,7 @@ import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
-import { overwriteStatus } from '../../../client/conflicts.ts';
+import { overwriteStatus, retryOnConflict } from '../../../client/conflicts.ts';
 import { pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Lister, ResourceClient } from '../../../client/types.ts';
@@ -121,6 +121,11 @@ class Replicas {
   async #writeStatus(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     if (sameStatus(set.status, status)) return;
     // Conflicts are common because Deployments scale their ReplicaSets. Scaling does not invalidate the pod counts.
-    await ifFound(overwriteStatus(this.#setClient, set, status));
+    // Like Kubernetes, also replace a status that our cache lacks: the Deployment must learn of deleted pods at once.
+    const write = (latest: ReplicaOwner): Promise<ReplicaOwner> =>
+      latest === set
+        ? this.#setClient.updateStatus({ ...set, status })
+        : overwriteStatus(this.#setClient, latest, status);
+    await ifFound(retryOnConflict(this.#setClient, set, write));
   }
 }
