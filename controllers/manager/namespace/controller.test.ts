@@ -1,7 +1,7 @@
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { configMaps, namespaces } from '../../../client/resources.ts';
+import { configMaps, namespaces, services } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
@@ -20,15 +20,17 @@ void t.test('an object that is stored after its namespace is gone is deleted, un
     store.delete(namespaces, '', name, undefined);
   }
   await eventually('both are finalized', () => sweeps.length === 2);
-  store.create(configMaps, 'gone', { metadata: { name: 'late' } });
+  store.create(services, 'gone', { metadata: { name: 'late' } });
   server.intercept = (_, path) => {
+    // One broken resource must not keep the sweep from the others.
+    if (/\/gone\/(?!services)/.test(path)) throw new Error('this resource is broken');
     if (path !== '/api/v1/namespaces/reused/configmaps') return undefined;
     store.create(namespaces, '', { metadata: { name: 'reused' } });
     store.create(configMaps, 'reused', { metadata: { name: 'new' } });
     return undefined;
   };
   for (const sweep of sweeps) sweep();
-  await eventually('the late object is deleted', () => !store.find(configMaps, 'gone', 'late'));
+  await eventually('the late object is deleted', () => !store.find(services, 'gone', 'late'));
   await eventually('the name is reused', () => store.find(namespaces, '', 'reused'));
   await sleep(200);
   t.ok(store.find(configMaps, 'reused', 'new'));

@@ -107,7 +107,7 @@ class NamespaceEmptier {
     return { requeueAfterMs: remaining.size > 0 && isHeld ? laterMs : soonMs };
   }
 
-  /** Deletes the objects in a namespace that no longer exists. */
+  /** Deletes the objects in a namespace that no longer exists. Skips a resource whose list fails. */
   async deleteLateObjects(namespace: string, signal: AbortSignal): Promise<void> {
     const findNamespace = (): Promise<Namespace | undefined> =>
       ifFound(this.#client.resource(namespaces).get(namespace));
@@ -115,7 +115,8 @@ class NamespaceEmptier {
     const { resources } = await discoverResources(this.#client, signal);
     for (const resource of resources.filter(isContent)) {
       const client = this.#client.resource<KubeObject>(resource, { metadataOnly: true });
-      const late = await ifFound(client.list({ namespace }));
+      // Late objects are rare, so a broken API is not worth endless retries for every deleted namespace.
+      const late = await client.list({ namespace }).catch(() => undefined);
       for (const { metadata: { name = '', uid } = {} } of late?.items ?? []) {
         // Check again after the list, because the object may belong to a new namespace with the same name.
         if (await findNamespace()) return;
