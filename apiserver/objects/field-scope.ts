@@ -2,15 +2,11 @@
 import type { FieldScope } from '../../api/apply/field-manager.ts';
 import { setOf, type FieldSet } from '../../api/apply/field-set.ts';
 import { tableSchemaOf } from '../../api/apply/table-schema.ts';
-import type { TypedSchema } from '../../api/apply/typed-schema.ts';
 import { normalizeObject } from '../../api/codec/body.ts';
-import type { SchemaProps } from '../../api/crd/schema-props.ts';
-import { typedCustomSchema } from '../../api/crd/typed-custom.ts';
 import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
 import { clone } from '../../api/meta/clone.ts';
 import { apiVersionOf, type GroupVersionKind } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
@@ -48,19 +44,6 @@ function zeroOf(entry: ResourceEntry): KubeObject {
     : { apiVersion: apiVersionOf(entry.info), kind };
 }
 
-/**
- * Returns the schemas of a custom resource by version.
- * It includes versions that are no longer served, because field managers can still own fields in them.
- */
-function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSchema> {
-  return new Map(
-    spec.versions.map(({ name, schema }) => [
-      `${spec.group}/${name}`,
-      typedCustomSchema(schema?.openAPIV3Schema as SchemaProps | undefined),
-    ]),
-  );
-}
-
 const toPath = (path: string): string[] => path.split('.').map((name) => `f:${name}`);
 
 function pathsFor(entry: ResourceEntry, subresource: string): readonly string[] {
@@ -81,20 +64,17 @@ export const hasWebhook = ({ custom }: ResourceEntry): boolean =>
 
 function makeScope(entry: ResourceEntry, subresource: string): FieldScope {
   const reset = resetFieldsOf(entry, subresource);
-  const definition = entry.custom?.definition;
-  const schemas = definition && customSchemas(definition);
   return {
     apiVersion: apiVersionOf(entry.info),
     kind: entry.info.kind,
     subresource,
     zero: zeroOf(entry),
-    convertsNameOnly: definition !== undefined && !hasWebhook(entry),
+    convertsNameOnly: entry.custom !== undefined && !hasWebhook(entry),
     complete: (object) => complete(entry, object),
     versions: {
       schemaOf(apiVersion) {
-        if (schemas) return schemas.get(apiVersion);
         const sibling = siblingIn(entry, apiVersion);
-        return sibling && tableSchemaOf(gvkOf(sibling));
+        return sibling && (sibling.typed ?? tableSchemaOf(gvkOf(sibling)));
       },
       convert: (object, apiVersion) => converted(entry, object, apiVersion),
       resetFields: () => reset,

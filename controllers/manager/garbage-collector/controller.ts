@@ -16,11 +16,9 @@ import { OwnerGraph, foregroundFinalizer, orphanFinalizer } from './graph.ts';
 import type { Effects, GraphNode, Misplaced } from './graph.ts';
 import { Monitors } from './monitors.ts';
 import { ownerState, planItem } from './plan.ts';
-import type { ClassifiedOwner, OwnerState } from './plan.ts';
+import type { ClassifiedOwner } from './plan.ts';
 
 const workers = 10;
-/** the size of the cache of missing owners' uids; a uid is never reused, so entries stay valid */
-const absentOwnersMax = 1_000;
 /**
  * The longest time that deletions wait for the informers of all kinds to sync, as in kube-controller-manager. The wait
  * needs a limit, because some informers may never sync.
@@ -54,7 +52,6 @@ class GarbageCollector {
   readonly #examine: Reconciler;
   readonly #orphan: Reconciler;
   readonly #recorder: EventRecorder;
-  readonly #absent = new Set<string>();
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
@@ -106,8 +103,6 @@ class GarbageCollector {
   }
 
   #removed(uid: string): void {
-    if (this.#absent.size >= absentOwnersMax) this.#absent.clear();
-    this.#absent.add(uid);
     this.#applyEffects(this.#graph.remove(uid));
   }
 
@@ -188,15 +183,9 @@ class GarbageCollector {
     // We cannot look up a namespaced owner of a cluster-scoped dependent. Like Kubernetes, keep the dependent.
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
-    const owner = this.#graph.get(reference.uid);
-    const isKnownAbsent = owner?.isGone || (this.#absent.has(reference.uid) && !owner?.ref);
-    const state: OwnerState = isKnownAbsent ? 'dangling' : await this.#readOwnerState(reference, namespace ?? '');
-    return { reference, state };
-  }
-
-  async #readOwnerState(reference: OwnerReference, namespace: string): Promise<OwnerState> {
+    if (this.#graph.get(reference.uid)?.isGone) return { reference, state: 'dangling' };
     const ref = this.#resolve(reference.apiVersion, reference.kind);
-    return ownerState(reference, await this.#read(ref, namespace, reference.name));
+    return { reference, state: ownerState(reference, await this.#read(ref, namespace ?? '', reference.name)) };
   }
 
   /** Throws for an unknown kind, which discovery may find later. The sync is then retried, and nothing is deleted. */
