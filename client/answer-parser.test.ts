@@ -30,7 +30,7 @@ void t.test(
   },
 );
 
-void t.test('answerParser returns numbers for the fields that controllers compute with', (t) => {
+void t.test('answerParser rounds integers above 2^53 in fields that do not belong to a device driver', (t) => {
   for (const path of ['/apis/resource.k8s.io/v1/resourceclaims', '/api/v1/pods'])
     t.strictSame(answerParser(path)('[{"count":1152921504606846977}]'), [{ count: 2 ** 60 }]);
   t.end();

@@ -8,7 +8,7 @@ function specOfStored(spec: object): unknown {
   return CachedObject.decode({ key: 'a', value, modRevision: 2 } as KeyValue).object.spec;
 }
 
-void t.test('a definition that kube-apiserver has stored keeps its schema, columns and webhook', (t) => {
+void t.test('a CRD that kube-apiserver stored as v1beta1 keeps its schema, columns and webhook', (t) => {
   const schema = { openAPIV3Schema: { type: 'object' } };
   const shared = { subresources: { status: {} }, selectableFields: [{ jsonPath: '.size' }] };
   const clientConfig = { url: 'https://example.com' };

@@ -9,7 +9,7 @@ import { TestCa } from '../../testing/certificates.ts';
 import { seededRandom } from '../random.ts';
 import { asConnecting } from './as-connecting.ts';
 
-/** Answers without waiting for a request. It runs in its own thread, so it answers while the test's is blocked. */
+/** A server that answers without waiting for a request. It runs in a worker, because the test blocks its own thread. */
 const server = String.raw`
   const { parentPort, workerData: tls } = require('node:worker_threads');
   const answer = (socket) => socket.on('error', () => {}).resume().end('HTTP/1.0 200 OK\r\n\r\nhello');
@@ -37,7 +37,7 @@ void t.test('a request on a new connection succeeds, however early the server an
   for (let i = 0; i < 10; i++) t.equal(await ask(port), 'hello');
 });
 
-void t.test('the same holds for the TLS handshake, which still checks the name', async (t) => {
+void t.test('a TLS request succeeds however early the server answers, and checks the server name', async (t) => {
   const ca = await TestCa.make();
   const port = await startServer(t, await ca.issue('CN=a', { names: ['a'] }));
   const askFor = (servername: string) => ask(port, (socket) => connectTls({ socket, ca: ca.cert, servername }));
@@ -45,7 +45,7 @@ void t.test('the same holds for the TLS handshake, which still checks the name',
   await t.rejects(askFor('b'), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
 });
 
-void t.test('a request fails, and does not hang, if the connection closes during the wait', async (t) => {
+void t.test('a request fails, and does not hang, if the socket closes while marked as connecting', async (t) => {
   const port = await startServer(t);
   await t.rejects(ask(port, (socket) => socket.destroy()));
   const closeBelowTls = (socket: Socket): Socket => {

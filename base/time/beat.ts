@@ -1,6 +1,9 @@
 /** The length of one beat. The period of every task is a whole number of beats. */
 const beatMs = 100;
-/** In beats. So that tasks run together, each starts at a multiple of the largest step that divides its period. */
+/**
+ * Step sizes, in beats. A task uses the largest step that divides its period. Its first run is rounded up to a multiple
+ * of that step, so that tasks fall on the same beats.
+ */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current event loop iteration, so a timer may fire this much early. */
 const earlyMs = 15;
@@ -14,7 +17,7 @@ const earlyMs = 15;
  *     the timer fires   5   10   15   20   25   30      in beats
  *
  * Work with a period of whole seconds starts at a whole second, so its first run may be up to a second late.
- * With a period of 5 s or 10 s, the first run may be up to one period late.
+ * If the period is a multiple of 5 s, that delay is up to 5 s; if it is a multiple of 10 s, up to 10 s.
  */
 export class Beat {
   readonly #nowMs: () => number;

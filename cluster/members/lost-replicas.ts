@@ -12,8 +12,8 @@ import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
 
 /**
- * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the `store` folder: a member can rebuild that
- * folder from its log, and a restored member has the folder before it has a log.
+ * True if the replica has a Raft log. The `store` folder does not matter here: a member can rebuild it from the log,
+ * and a restored member has it before it has a log. (`holdsMember` in store/etcd/member/survivor.ts requires both.)
  */
 export const hasLog = ({ dir }: Pick<ReplicaPlace, 'dir'>): boolean => existsSync(join(dir, 'raft'));
 
@@ -131,7 +131,10 @@ export function damageOf(layout: Layout, replica: string): { cause: string; repa
   return { cause: cause ?? 'its data is not that of a current member', repair: repairOf(layout, replica) ?? null };
 }
 
-/** Throws if so many replicas are damaged that none can be replaced. `startError` has the details for a single one. */
+/**
+ * Throws if so many replicas are damaged that none can be replaced. If the cluster has only one voter, the message
+ * begins with that of `startError`.
+ */
 export function checkDamage(layout: Layout, startError?: unknown): void {
   if (!needsRecovery(layout)) return;
   const advice = recoveryAdviceFor(layout);

@@ -112,7 +112,7 @@ void t.test('planMirror copies up to a thousand addresses of a subset, ready one
   t.end();
 });
 
-void t.test('planMirror lists a repeated address once, as its last entry says', (t) => {
+void t.test('planMirror lists a repeated address once, with the readiness of its last entry', (t) => {
   const subset = { addresses: addresses(2), ports: sql };
   const { create } = planMirror(endpoints([subset, { ...subset, notReadyAddresses: addresses(1) }]), []);
   t.strictSame(
