@@ -82,7 +82,7 @@ function runSuite(name: string, suite: Suite): boolean {
   const [focus = '', ...subtests] = values.focus.split('/');
   const counts: Record<string, number> = {};
   for (const test of testsOf(suite).filter((each) => new RegExp(focus).test(each))) {
-    const log = join(logs, `${name}-${test}.log`);
+    const log = join(logs, `${encodeURIComponent([name, test, ...subtests].join('-'))}.log`);
     const logged = (): ReturnType<typeof outcomeOf> => outcomeOf(suite, test, readFileSync(log, 'utf8'));
     if (!existsSync(log) || logged() === 'failed') writeFileSync(log, runTest(suite, test, subtests));
     const outcome = logged();
