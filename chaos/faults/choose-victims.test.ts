@@ -20,7 +20,7 @@ const cases: readonly (readonly [fault: string, lasting: string | undefined, cho
   ['kill, target: leader, at: 1s', 'pause', ['replica-1']],
   ['kill, target: leader, at: 1s', 'replace', 'it would leave no majority'],
   ['replace, target: leader, at: 1s', 'pause', 'it would leave no majority'],
-  ['slow-disk, target: replica-3', 'pause', 'replica-3 is not running, or already has a fault'],
+  ['slow-disk, target: replica-3', 'pause', 'replica-3 is down or already has a fault'],
   ['restart-all', 'slow-disk', 'another replica fault is still active'],
   ['node-cut, target: node-2', undefined, ['node-2']],
   ['pod-kill, target: a=b, count: all', undefined, ['web-1', 'web-2']],

@@ -41,8 +41,7 @@ function chooseReplicas(planned: PlannedFault, facts: Facts, free: readonly stri
   );
   const preferred = planned.prefersLeader && free.includes(leader ?? '') ? leader : (followers[0] ?? free[0]);
   const first = { leader, follower: followers[0] }[target ?? ''] ?? target ?? preferred;
-  if (first === undefined || !free.includes(first))
-    return `${target ?? 'each replica'} is not running, or already has a fault`;
+  if (first === undefined || !free.includes(first)) return `${target ?? 'each replica'} is down or already has a fault`;
   return [first, ...followers.filter((name) => name !== first)].slice(0, wanted);
 }
 
@@ -62,5 +61,5 @@ export function chooseVictims(planned: PlannedFault, facts: Facts): readonly str
   const hasOther = facts.lasting.some((each) => faultKindOf(each.planned.fault).hits === 'node');
   if (hasOther && atMs === undefined) return 'another node has a fault';
   const node = target ?? rotated(free, planned.pick)[0];
-  return node !== undefined && free.includes(node) ? [node] : `${target ?? 'each node'} already has a fault`;
+  return node !== undefined && free.includes(node) ? [node] : `${target ?? 'each node'} is down or already has a fault`;
 }

@@ -81,7 +81,7 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
   );
 }
 
-const removedByRecovery = 'its data is that of a member that `kuorum recover` removed';
+const removedByRecovery = 'its data belongs to a member that `kuorum recover` removed';
 
 /** For each voter that cannot start with its data, returns the cause. Writes nothing. */
 export function damagesOf(layout: Layout): Record<string, string> {
