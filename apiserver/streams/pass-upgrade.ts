@@ -4,6 +4,7 @@ import { joinStreams, upgradeHead, upgradeHeaders, type UpgradeRequest } from '.
 import type { Egress } from '../egress/egress.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { addedHeaders, forwardResponse } from './forwarding.ts';
+import { frameWriter } from './frame-writer.ts';
 
 /** Returns the client's raw headers, except those that this server has removed from the parsed `headers`. */
 function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string, string[]> {
@@ -37,7 +38,9 @@ export async function passUpgrade(
   }
   const { socket, head } = ctx.upgrade.take();
   socket.write(upgradeHead(answer.answer));
-  if (answer.head.length > 0) socket.write(answer.head);
+  const hasChannels = answer.answer.headers['sec-websocket-protocol']?.endsWith('channel.k8s.io') === true;
+  const toClient = hasChannels ? frameWriter(socket) : socket;
+  if (answer.head.length > 0) toClient.write(answer.head);
   if (head.length > 0) answer.socket.write(head);
-  await joinStreams(socket, answer.socket);
+  await joinStreams(socket, answer.socket, toClient);
 }

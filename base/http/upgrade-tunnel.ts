@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
-import type { Duplex } from 'node:stream';
+import type { Duplex, Writable } from 'node:stream';
 import { startTimer } from '../clock.ts';
 import { limitTime } from '../time/timeout.ts';
 import { lastBytesMs } from './http-limits.ts';
@@ -99,8 +99,9 @@ function closeAfter(from: Duplex, to: Duplex, isClient: boolean): void {
 
 /**
  * Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed.
+ * The server's bytes go through `toClient`, which must write them to `client` and end it.
  */
-export async function joinStreams(client: Duplex, server: Duplex): Promise<void> {
+export async function joinStreams(client: Duplex, server: Duplex, toClient: Writable = client): Promise<void> {
   const closed = [client, server].map(
     (stream) =>
       new Promise<void>((resolve) => {
@@ -116,7 +117,7 @@ export async function joinStreams(client: Duplex, server: Duplex): Promise<void>
     // defer to the next tick, because `pipe` also handles this event, and would pause `to` after we resume it
     from.once('close', () => process.nextTick(closeAfter, from, to, to === client));
     if (from.destroyed) to.destroy();
-    else from.pipe(to);
+    else from.pipe(to === client ? toClient : to);
   }
   // a server that has ended may never read the pending input, which would keep its socket open
   server.once('end', () => server.destroy());
