@@ -49,8 +49,14 @@ function start(test: Test, make: (context: ControllerContext) => Controller, req
       return object;
     };
     const get = () => Promise.reject(new ApiError(404, 'NotFound', 'not found'));
-    const verbs = ['create', 'update', 'updateStatus', 'patch', 'delete'];
-    return { ref, get, ...Object.fromEntries(verbs.map((verb) => [verb, write(verb)])) };
+    const patch = (name: string, _: string, { status }: { status?: object }, namespace?: string, part?: string) => {
+      // the test of unused claims needs a cache that lags behind their status
+      if (part !== 'status' || ref === refs.persistentVolumeClaims) return write('patch')(name);
+      const patched = { ...informers.informer<KubeObject>(ref).lister.get(name, namespace), status };
+      return write('updateStatus')(patched);
+    };
+    const verbs = ['create', 'update', 'updateStatus', 'delete'];
+    return { ref, get, patch, ...Object.fromEntries(verbs.map((verb) => [verb, write(verb)])) };
   };
   const context = { client: { resource, request }, informers, clock, log: silentLog, settings: defaultSettings };
   const recorder = () => ({ event: (...parts: unknown[]) => messages.push(parts.at(-1)) });

@@ -1,6 +1,6 @@
 import { isNamespaceTerminating } from '../../../client/api-errors.ts';
 import { endpoints, pods, services } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
+import { keyOf, type KubeObject } from '../../../client/types.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { deleteByUid } from '../delete-exactly.ts';
@@ -25,14 +25,20 @@ export function endpointsController(context: ControllerContext): Controller {
   /** the keys of Endpoints that we have created, until the cache shows them */
   const created = new Set<string>();
   const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
+  const serviceLister = informers.informer(services).lister;
+  const serviceOf = ({ metadata }: KubeObject) => serviceLister.get(metadata?.name ?? '', metadata?.namespace);
   return reconciler(context, {
     name: 'endpoints',
     for: services,
     watches: [
-      podsOfServices(informers.informer(services).lister),
+      podsOfServices(serviceLister),
       watch(endpoints, { on: ['deleted'], wakes: keyOf }),
       // the Service may be deleted before its new Endpoints reach the cache
-      watch(endpoints, { on: ['added'], when: (object) => created.delete(keyOf(object)), wakes: keyOf }),
+      watch(endpoints, {
+        on: ['added'],
+        when: (object) => created.delete(keyOf(object)) && !serviceOf(object),
+        wakes: keyOf,
+      }),
       // sync again when our update reaches the cache, because a sync in between saw the old Endpoints
       watch(endpoints, { on: ['updated'], when: (object) => updated.delete(keyOf(object)), wakes: keyOf }),
     ],
