@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -32,7 +33,9 @@ async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
   // inside the node's namespaces, a signal to PID -1 reaches all processes except init, whichever user owns them
-  await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
+  const sender = await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
+  // `run` only starts the script. Stop waiting if a concurrent pause has stopped it
+  if (sender !== undefined) while (processStateOf(sender) === 'running') await sleep(5);
   return pid;
 }
 
