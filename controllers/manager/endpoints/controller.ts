@@ -25,18 +25,16 @@ export function endpointsController(context: ControllerContext): Controller {
   /** the keys of Endpoints that we have created, until the cache shows them */
   const created = new Set<string>();
   const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
-  const serviceLister = informers.informer(services).lister;
-  const serviceOf = ({ metadata }: KubeObject) => serviceLister.get(metadata?.name ?? '', metadata?.namespace);
   return reconciler(context, {
     name: 'endpoints',
     for: services,
     watches: [
-      podsOfServices(serviceLister),
+      podsOfServices(informers.informer(services).lister),
       watch(endpoints, { on: ['deleted'], wakes: keyOf }),
       // the Service may be deleted before its new Endpoints reach the cache
       watch(endpoints, {
         on: ['added'],
-        when: (object) => created.delete(keyOf(object)) && !serviceOf(object),
+        when: (one) => created.delete(keyOf(one)) && !hasService(context, one),
         wakes: keyOf,
       }),
       // sync again when our update reaches the cache, because a sync in between saw the old Endpoints
@@ -83,4 +81,8 @@ export function endpointsController(context: ControllerContext): Controller {
       abandoned.delete(key);
     },
   });
+}
+
+function hasService({ informers }: ControllerContext, { metadata }: KubeObject): boolean {
+  return informers.informer(services).lister.get(metadata?.name ?? '', metadata?.namespace) !== undefined;
 }
