@@ -24,7 +24,7 @@ function writesByObject(writes: readonly KubeWrite[]): Map<string, ObjectWrites>
   return new Map([...objects].map(([object, own]) => [object, indexed(own)]));
 }
 
-/** `done` is the number of the object's last write that any client knew of before the read began. */
+/** Before the read began, a client had seen write number `done` of this object. */
 function* readProblems(read: KubeRead, done: number, { byNumber, deletions }: ObjectWrites): Generator<string> {
   const how = read.listed ? 'a list' : 'a read';
   if (read.number !== undefined) {

@@ -115,7 +115,7 @@ class NamespaceEmptier {
     const { resources } = await discoverResources(this.#client, signal);
     for (const resource of resources.filter(isContent)) {
       const client = this.#client.resource<KubeObject>(resource, { metadataOnly: true });
-      // Late objects are rare, so a broken API is not worth endless retries for every deleted namespace.
+      // Do not retry: a broken API would keep every deleted namespace in the queue, and late objects are rare.
       const late = await client.list({ namespace }).catch(() => undefined);
       for (const { metadata: { name = '', uid } = {} } of late?.items ?? []) {
         // Check again after the list, because the object may belong to a new namespace with the same name.
