@@ -8,15 +8,16 @@ import type { KeyValue, RangeRequest, RangeResult } from './types.ts';
 
 const noBytes = new Uint8Array(0);
 
-const sortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
-const sortOrder = { none: 0, ascend: 1, descend: 2 } as const;
+export const sortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
+export const sortOrder = { none: 0, ascend: 1, descend: 2 } as const;
 
-type Order = (a: KeyValue, b: KeyValue) => number;
-const orders: Readonly<Record<number, Order>> = {
-  [sortTarget.version]: (a, b) => a.version - b.version,
-  [sortTarget.create]: (a, b) => a.createRevision - b.createRevision,
-  [sortTarget.mod]: (a, b) => a.modRevision - b.modRevision,
-  [sortTarget.value]: (a, b) => Buffer.compare(a.value, b.value),
+type SortField = (log: RecordLog, position: Position) => number | Uint8Array;
+/** Keys need no entry, because the index is already ordered by key. */
+const sortFields: Readonly<Record<number, SortField>> = {
+  [sortTarget.version]: (log, position) => log.version(position),
+  [sortTarget.create]: (log, position) => log.createRevision(position),
+  [sortTarget.mod]: (log, position) => log.modRevision(position),
+  [sortTarget.value]: (log, position) => log.read(position).value,
 };
 
 const hasFilters = (r: RangeRequest): boolean =>
@@ -25,27 +26,28 @@ const hasFilters = (r: RangeRequest): boolean =>
   (r.minCreateRevision ?? 0) !== 0 ||
   (r.maxCreateRevision ?? 0) !== 0;
 
-/**
- * Returns the comparator for the sort target, ascending by default. Undefined for sorting by key; see `isBackwards`.
- */
-function orderOf(r: RangeRequest): Order | undefined {
-  const order = orders[r.sortTarget ?? sortTarget.key];
-  return order && r.sortOrder === sortOrder.descend ? (a, b) => order(b, a) : order;
-}
+const compareFields = (a: number | Uint8Array, b: typeof a): number =>
+  typeof a === 'number' ? a - (b as number) : Buffer.compare(a, b as Uint8Array);
 
-/** True for descending key order. That needs no sort, because the index is already ordered by key. */
-const isBackwards = (r: RangeRequest): boolean =>
-  (r.sortTarget ?? sortTarget.key) === sortTarget.key && r.sortOrder === sortOrder.descend;
+/** Sorts positions that are in key order. Records with equal fields stay in that order. */
+function sorted(log: RecordLog, positions: Position[], field: SortField | undefined, descend: boolean): Position[] {
+  if (field === undefined) return descend ? positions.reverse() : positions;
+  const sign = descend ? -1 : 1;
+  return positions
+    .map((position) => ({ position, by: field(log, position) }))
+    .sort((a, b) => sign * compareFields(a.by, b.by))
+    .map(({ position }) => position);
+}
 
 /** How many keys to read before sorting. As in etcd: all if there is a filter or sort order, otherwise `limit + 1`. */
 const limitBeforeSort = (r: RangeRequest, filtered: boolean, limit: number): number =>
   filtered || (r.sortOrder ?? sortOrder.none) !== sortOrder.none ? Infinity : limit + 1;
 
-function passes(r: RangeRequest, kv: KeyValue): boolean {
-  if (r.maxModRevision && kv.modRevision > r.maxModRevision) return false;
-  if (r.minModRevision && kv.modRevision < r.minModRevision) return false;
-  if (r.maxCreateRevision && kv.createRevision > r.maxCreateRevision) return false;
-  return !(r.minCreateRevision && kv.createRevision < r.minCreateRevision);
+function passes(r: RangeRequest, log: RecordLog, position: Position): boolean {
+  if (r.maxModRevision && log.modRevision(position) > r.maxModRevision) return false;
+  if (r.minModRevision && log.modRevision(position) < r.minModRevision) return false;
+  if (r.maxCreateRevision && log.createRevision(position) > r.maxCreateRevision) return false;
+  return !(r.minCreateRevision && log.createRevision(position) < r.minCreateRevision);
 }
 
 /** The revision to read at. `current` is true if it is the newest, where keys can be counted without visiting each. */
@@ -103,21 +105,18 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const header = { revision: headRevision };
   if (r.countOnly) return { header, kvs: [], more: false, count: collect(index, bounds, at, 0).count };
   const limit = r.limit !== undefined && r.limit > 0 ? r.limit : Infinity;
-  const order = orderOf(r);
+  const field = sortFields[r.sortTarget ?? sortTarget.key];
   const filtered = hasFilters(r);
-  const backwards = isBackwards(r);
-  const simple = order === undefined && !filtered && !backwards;
+  const descend = r.sortOrder === sortOrder.descend;
+  const simple = field === undefined && !filtered && !descend;
   const oneMore = r.uncounted === true && simple;
   const wanted = simple ? limit + Number(oneMore) : limitBeforeSort(r, filtered, limit);
   const { positions, count } = collect(index, bounds, at, wanted, !oneMore);
-  if (backwards) positions.reverse();
-  // in descending order, read only `limit + 1` records, because clients often ask for just the last of many keys
-  const read = backwards && !filtered ? positions.slice(0, limit + 1) : positions;
-  let kvs: KeyValue[] = read.map((position) => log.read(position));
-  if (filtered) kvs = kvs.filter((kv) => passes(r, kv));
-  if (order !== undefined) kvs = kvs.sort(order);
-  const more = simple && !oneMore ? count > kvs.length : kvs.length > limit;
-  if (kvs.length > limit) kvs = kvs.slice(0, limit);
+  const matches = filtered ? positions.filter((position) => passes(r, log, position)) : positions;
+  const more = simple && !oneMore ? count > matches.length : matches.length > limit;
+  // read the records last, because clients often ask for just the newest of many keys
+  const chosen = sorted(log, matches, field, descend).slice(0, limit);
+  let kvs: KeyValue[] = chosen.map((position) => log.read(position));
   if (r.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: noBytes }));
   return { header, kvs, more, count };
 }

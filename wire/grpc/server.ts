@@ -50,6 +50,8 @@ export interface CallContext {
 export interface MessageCodec<T> {
   decode(bytes: Uint8Array): T;
   encode(message: T): Uint8Array;
+  /** returns the same bytes in parts, so that a server can send a large response without copying it */
+  encodeParts?(message: T): readonly Uint8Array[];
 }
 
 /** The server's half of a streaming call. */

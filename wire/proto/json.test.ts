@@ -4,7 +4,9 @@ import { seededRandom } from '../../base/random.ts';
 import { etcdProto } from './etcd.ts';
 import { messageFromJson, FromJsonError } from './from-json.ts';
 import { loadProto } from './load.ts';
-import { messageToJson } from './to-json.ts';
+import { jsonPieces } from './to-json.ts';
+
+const messageToJson = (...given: Parameters<typeof jsonPieces>): string => [...jsonPieces(...given)].join('');
 
 const etcd = loadProto(etcdProto);
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
@@ -119,7 +121,7 @@ void t.test('messageFromJson refuses invalid input with protojson’s message an
   t.end();
 });
 
-void t.test('messageToJson writes snake_case names in field order, and omits default values', (t) => {
+void t.test('jsonPieces writes snake_case names in field order, and omits default values', (t) => {
   const type = etcd.type('etcdserverpb.RangeResponse');
   const kv = { key: bytes('k'), createRevision: 2, modRevision: 3, version: 1, value: bytes(''), lease: 7n };
   t.equal(

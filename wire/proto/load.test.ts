@@ -1,9 +1,10 @@
 import protobuf from 'protobufjs';
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { etcdProto } from './etcd.ts';
 import type { RangeRequest, TxnRequest } from './etcd-types.ts';
 import { loadProto } from './load.ts';
-import { WireError } from './wire.ts';
+import { WireError } from './wire-reader.ts';
 
 const sample = `
 syntax = "proto3";
@@ -94,5 +95,20 @@ void t.test('etcd: names are camelCase, revisions are numbers, ids are bigints',
   });
   t.equal(etcd.methods.get('/etcdserverpb.Watch/Watch')?.kind, 'bidi-stream');
   t.equal(etcd.methods.get('/etcdserverpb.Maintenance/Snapshot')?.kind, 'server-stream');
+  t.end();
+});
+
+void t.test('large fields at any depth are encoded as protobufjs encodes them, and are not copied', (t) => {
+  const sizes = [1, 127, 16_383, 16_384, 70_000];
+  for (let seed = 1; seed <= 50; seed++) {
+    const random = seededRandom(seed);
+    const text = (): string => String(random.below(10)).repeat(sizes[random.below(sizes.length)]!);
+    const inners = Array.from({ length: random.below(5) }, () => ({ name: text() }));
+    const message = { text: text(), raw: Buffer.from(text()), inners, nested: { a: { name: text() } }, left: text() };
+    const expected = Buffer.from(peer.encode(message).finish());
+    const parts = all.encodeParts(message as never);
+    t.ok(expected.equals(all.encode(message as never)) && expected.equals(Buffer.concat(parts)), `seed ${seed}`);
+    t.equal(parts.includes(message.raw), message.raw.length >= 16_384);
+  }
   t.end();
 });

@@ -12,7 +12,8 @@
  * To encode, any field may be left out or undefined.
  */
 import protobuf from 'protobufjs';
-import { WireError, WireReader, WireWriter } from './wire.ts';
+import { WireError, WireReader } from './wire-reader.ts';
+import { WireWriter } from './wire-writer.ts';
 
 type Primitive = string | number | bigint | boolean | undefined | null;
 /** A message to encode. All fields are optional at every depth. */
@@ -25,6 +26,8 @@ export type Loose<T> = T extends Primitive | Uint8Array
 export interface ProtoCodec<T> {
   readonly name: string;
   encode(message: Loose<T>): Uint8Array;
+  /** returns the same bytes in parts, without copying large fields; those must not change while the parts are in use */
+  encodeParts(message: Loose<T>): Uint8Array[];
   /** throws WireError on malformed input */
   decode(bytes: Uint8Array): T;
 }
@@ -274,14 +277,16 @@ class Proto implements LoadedProto {
 
   codec<T>(fullName: string): ProtoCodec<T> {
     let made: Generated | undefined;
+    const write = (message: Loose<T>): WireWriter => {
+      made ??= this.get(fullName);
+      writer.reset();
+      made.encode(message as never, writer);
+      return writer;
+    };
     return {
       name: fullName,
-      encode: (message) => {
-        made ??= this.get(fullName);
-        writer.reset();
-        made.encode(message as never, writer);
-        return writer.finish();
-      },
+      encode: (message) => write(message).finish(),
+      encodeParts: (message) => write(message).finishParts(),
       decode: (bytes) => {
         made ??= this.get(fullName);
         return made.decode(new WireReader(bytes), bytes.length) as T;

@@ -5,7 +5,9 @@
 import protobuf from 'protobufjs';
 import { protoNameOf } from './from-json.ts';
 
-type Write = (value: unknown) => string;
+type Message = Readonly<Record<string, unknown>>;
+/** returns a scalar as one string, and a message in pieces */
+type Write = (value: unknown) => string | Generator<string>;
 interface FieldWriter {
   /** the property name in JavaScript */
   readonly name: string;
@@ -20,9 +22,7 @@ const known = new WeakMap<protobuf.Type, readonly FieldWriter[]>();
 
 function writerOf(field: protobuf.Field): Write {
   const { resolvedType } = field.resolve();
-  if (resolvedType instanceof protobuf.Type) {
-    return (value) => messageToJson(resolvedType, value as Record<string, unknown>);
-  }
+  if (resolvedType instanceof protobuf.Type) return (value) => jsonPieces(resolvedType, value as Message);
   if (resolvedType instanceof protobuf.Enum) {
     const names = resolvedType.valuesById;
     return (value) => JSON.stringify(names[value as number] ?? value);
@@ -55,15 +55,28 @@ function writersOf(type: protobuf.Type): readonly FieldWriter[] {
 const isDefault = (value: unknown): boolean =>
   value === 0 || value === 0n || value === '' || value === false || (value instanceof Uint8Array && value.length === 0);
 
-export function messageToJson(type: protobuf.Type, message: Readonly<Record<string, unknown>>): string {
-  const parts: string[] = [];
+/** Yields the JSON in pieces, because a large response does not fit into one string. */
+export function* jsonPieces(type: protobuf.Type, message: Message): Generator<string> {
+  let text = '{';
+  let comma = '';
   for (const { name, label, repeated, presence, write } of writersOf(type)) {
     const value = message[name];
-    if (value === undefined || value === null) continue;
-    if (repeated) {
-      const list = value as readonly unknown[];
-      if (list.length > 0) parts.push(`${label}[${list.map(write).join(',')}]`);
-    } else if (presence || !isDefault(value)) parts.push(label + write(value));
+    if (value === undefined || value === null || (!presence && isDefault(value))) continue;
+    const values = repeated ? (value as readonly unknown[]) : [value];
+    if (values.length === 0) continue;
+    let separator = comma + label + (repeated ? '[' : '');
+    for (const each of values) {
+      const json = write(each);
+      if (typeof json === 'string') text += separator + json;
+      else {
+        yield text + separator;
+        yield* json;
+        text = '';
+      }
+      separator = ',';
+    }
+    if (repeated) text += ']';
+    comma = ',';
   }
-  return `{${parts.join(',')}}`;
+  yield `${text}}`;
 }

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { WireReader } from '../../../wire/proto/wire.ts';
+import { WireReader } from '../../../wire/proto/wire-reader.ts';
 import { scanLevelLog } from './log-scan.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { assert } from '../../../base/assert.ts';
-import { WireError, WireReader } from '../../../wire/proto/wire.ts';
+import { WireError, WireReader } from '../../../wire/proto/wire-reader.ts';
 import { maskedCrcFits } from './masked-crc.ts';
 import { unsnappy } from './snappy.ts';
 

@@ -12,10 +12,11 @@ import type {
   UnaryMethod,
 } from '../../../wire/grpc/server.ts';
 import { messageFromJson } from '../../../wire/proto/from-json.ts';
-import { messageToJson } from '../../../wire/proto/to-json.ts';
+import { jsonPieces } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../state-machine/command.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
 import { GatewayCall, GatewayStream } from './gateway-call.ts';
+import { responseBody } from './response-body.ts';
 import { gatewayRoutes } from './routes.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
@@ -54,10 +55,10 @@ class Route {
     return this.method.request.decode(bytes);
   }
 
-  encode(message: unknown): string {
+  encode(message: unknown): Iterable<string> {
     const { response } = this.#wire;
     const decoded = response.decode(this.method.response.encode(message)) as Record<string, unknown>;
-    return messageToJson(etcd.type(response.name), decoded);
+    return jsonPieces(etcd.type(response.name), decoded);
   }
 
   /**
@@ -117,7 +118,7 @@ async function unaryAnswer(
   try {
     const message = await route.first(request);
     const answer = await Promise.race([method.handle(message, call), over.promise]);
-    return { status: 200, headers, body: Buffer.from(route.encode(answer)) };
+    return { status: 200, headers, body: responseBody(route.encode(answer), clock) };
   } finally {
     over.stop();
   }
@@ -168,7 +169,7 @@ async function streamAnswer(
   const stream = new GatewayStream(request, clock, {
     requests,
     send: (message) => {
-      const line = `{"result":${route.encode(message)}}`;
+      const line = `{"result":${[...route.encode(message)].join('')}}`;
       begun = true;
       write(line);
       onBegun();

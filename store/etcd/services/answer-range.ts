@@ -1,5 +1,7 @@
+import { nextTurn } from '../../../base/time/slices.ts';
 import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
+import { sortOrder, sortTarget } from '../../mvcc/range.ts';
 import { type RangeResult, MvccError } from '../../mvcc/types.ts';
 import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
@@ -17,7 +19,7 @@ const sliceBytes = 2 * 1024 * 1024;
 /** True if the response can be built in slices: sorted by key and without a small limit. */
 function isSliceable(r: RangeRequest): boolean {
   if (r.rangeEnd.length === 0 || r.countOnly || (r.limit > 0 && r.limit <= firstSliceKeys)) return false;
-  if (r.sortOrder !== 0 || r.sortTarget !== 0) return false;
+  if (r.sortOrder === sortOrder.descend || r.sortTarget !== sortTarget.key) return false;
   return !(r.minModRevision || r.maxModRevision || r.minCreateRevision || r.maxCreateRevision);
 }
 
@@ -34,7 +36,7 @@ export function answerRange(context: MemberContext, request: RangeRequest): obje
   return isLast ? withHeader(context, result) : inSlices(context, request, revision, result, slices);
 }
 
-/** Encodes the slices one by one and concatenates them: protobuf merges the repeated fields of joined messages. */
+/** Encodes each slice as a message of its own: protobuf merges the repeated fields of joined messages. */
 async function inSlices(
   context: MemberContext,
   request: RangeRequest,
@@ -45,17 +47,16 @@ async function inSlices(
   const { mvcc } = context.machine.state;
   const header = headerOf(context, first.header.revision);
   const { count } = mvcc.range({ ...request, revision, countOnly: true });
-  const parts = [codec.encode({ kvs: first.kvs })];
-  const yieldToEventLoop = () => new Promise<void>((resolve) => context.clock.soon(resolve));
+  const parts = [codec.encodeParts({ kvs: first.kvs })];
   try {
-    await yieldToEventLoop();
+    await nextTurn(context.clock);
     for (const { result, isLast } of others) {
       const { kvs, more } = result;
-      parts.push(codec.encode({ kvs }));
-      if (isLast) parts.push(codec.encode({ header, more, count }));
-      else await yieldToEventLoop();
+      parts.push(codec.encodeParts({ kvs }));
+      if (isLast) parts.push(codec.encodeParts({ header, more, count }));
+      else await nextTurn(context.clock);
     }
-    return new EncodedMessage(Buffer.concat(parts));
+    return new EncodedMessage(parts.flat());
   } catch (error) {
     // between two slices, the revision was compacted or a snapshot was restored. If the request names no revision, read
     // the whole range again in one step

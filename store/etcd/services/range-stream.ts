@@ -2,12 +2,12 @@ import { type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/serve
 import type { KeyValue, RangeRequest, RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
+import { sortOrder, sortTarget } from '../../mvcc/range.ts';
 import type { RangeResult } from '../../mvcc/types.ts';
 import { checkRange } from './request-check.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 
 const firstChunkKeys = 10;
-const sort = { none: 0, ascend: 1, byKey: 0 } as const;
 
 const sizeOf = (kvs: readonly KeyValue[]): number =>
   kvs.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
@@ -15,7 +15,7 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 function check(r: RangeRequest): void {
   checkRange(r);
   // like etcd, accept a sort target without a sort order; unlike etcd, we then do not sort each chunk
-  const keyOrder = r.sortOrder === sort.none || (r.sortOrder === sort.ascend && r.sortTarget === sort.byKey);
+  const keyOrder = r.sortOrder === sortOrder.none || (r.sortOrder === sortOrder.ascend && r.sortTarget === sortTarget.key);
   if (!keyOrder) {
     throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support custom sort orders');
   }
@@ -82,7 +82,7 @@ export async function rangeStream(
     stream.send({ rangeResponse: { header, count } });
     return;
   }
-  const byKey = { ...request, sortTarget: sort.byKey, sortOrder: sort.none };
+  const byKey = { ...request, sortTarget: sortTarget.key, sortOrder: sortOrder.none };
   const sizes = { firstKeys: firstChunkKeys, wantedBytes: context.limits.maxRequestBytes };
   for (const { result, isLast } of chunksOf(context, byKey, revision, sizes)) {
     if (stream.signal.aborted) return;

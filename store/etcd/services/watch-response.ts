@@ -40,15 +40,7 @@ export class WatchResponseEncoder {
     const parts = [this.#headerBytes(header), this.#idBytes(watchId)];
     if (fragment) parts.push(fragmentField);
     for (const event of events) parts.push(this.#eventBytes(event, prevKv));
-    let length = 0;
-    for (const part of parts) length += part.length;
-    const all = Buffer.allocUnsafe(length);
-    let at = 0;
-    for (const part of parts) {
-      all.set(part, at);
-      at += part.length;
-    }
-    return new EncodedMessage(all);
+    return new EncodedMessage(parts);
   }
 
   /** Reuses the last encoded header if revision and term are unchanged. The header's other fields never change. */

@@ -33,9 +33,11 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.#onDone(call);
   }
 
-  send(call: Call, message: Uint8Array): void {
+  /** Sends one message that consists of `parts`. */
+  send(call: Call, parts: readonly Uint8Array[]): void {
     if (!call.headersSent) this.#writeHeaders(call);
-    this.message(call, message, 0);
+    if (parts.length === 1) this.message(call, parts[0]!, 0);
+    else this.queueMessage(call, parts);
   }
 
   /** Ends the call now, or, if flow control still blocks some of its data, after that data is sent. */

@@ -14,6 +14,7 @@ export interface CallOutlet {
   readonly peer: string;
   readonly peerCommonName: string | undefined;
   send(call: Call, message: Uint8Array): void;
+  sendParts(call: Call, parts: readonly Uint8Array[]): void;
   /** the handler has read a message, so the client may send more */
   taken(call: Call): void;
   /** discards the responses and the status that wait for flow control */
@@ -186,8 +187,9 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 
   #answer(result: unknown): void {
     if (this.closed) return;
+    const { kind, response } = this.method;
     try {
-      if (this.method.kind === 'unary') this.#outlet.send(this, this.method.response.encode(result));
+      if (kind === 'unary') this.#outlet.sendParts(this, response.encodeParts?.(result) ?? [response.encode(result)]);
       this.#outlet.finish(this, grpcCode.ok, '');
     } catch (error) {
       this.fail(error);

@@ -106,9 +106,13 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
 
   send(call: Call, message: Uint8Array): void {
     if (call.closed || this.#ended) return;
-    if (!call.plain) this.#writer.send(call, message);
+    if (!call.plain) this.#writer.send(call, [message]);
     else if (call.headersSent) this.#writer.sendPlain(call, message);
     else this.#writer.sendPlainHead(call, message as unknown as PlainHead);
+  }
+
+  sendParts(call: Call, parts: readonly Uint8Array[]): void {
+    if (!call.closed && !this.#ended) this.#writer.send(call, parts);
   }
 
   dropUnsent(call: Call): void {

@@ -16,13 +16,17 @@ export abstract class MessageWriter<Stream extends SendingStream> extends FrameW
       this.out.frameHeader(total, frameType.data, flags, stream.id);
       this.out.messagePrefix(message.length);
       this.out.append(message);
-    } else {
-      const prefix = Buffer.alloc(prefixBytes);
-      prefix.writeUInt32BE(message.length, 1);
-      this.windows.queue(stream, prefix);
-      this.windows.queue(stream, message);
-    }
-    this.flushSoon();
+      this.flushSoon();
+    } else this.queueMessage(stream, [message]);
     return hasRoom;
+  }
+
+  protected queueMessage(stream: Stream, parts: readonly Uint8Array[]): void {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    const prefix = Buffer.alloc(prefixBytes);
+    prefix.writeUInt32BE(length, 1);
+    this.windows.queue(stream, prefix);
+    for (const part of parts) this.windows.queue(stream, part);
+    this.flushSoon();
   }
 }
