@@ -13,7 +13,7 @@ import { inRequestedVersion } from '../objects/stored-version.ts';
 
 export const metaVersion = 'meta.k8s.io/v1';
 
-export const partialOf = (object: KubeObject): KubeObject => ({
+export const partialOf = (object: Pick<KubeObject, 'metadata'>): KubeObject => ({
   kind: 'PartialObjectMetadata',
   apiVersion: metaVersion,
   metadata: object.metadata,

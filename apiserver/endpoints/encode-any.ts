@@ -6,7 +6,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Form } from './negotiation.ts';
 
 /** Writing YAML blocks the event loop for about 0.7 s per MB, so objects above this size are sent as JSON. */
-const yamlCharactersMax = 512 * 1024;
+export const yamlCharactersMax = 512 * 1024;
 
 /** Writes YAML. Objects that are too long or too deep for the writer become JSON, which is valid YAML. */
 function yamlOf(object: KubeObject): string {

@@ -1,3 +1,5 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { collectGarbage } from '../../base/system/release-memory.ts';
@@ -98,4 +100,17 @@ void t.test('`slim` is the object without managedFields, whatever strings they c
   }
   t.strictSame(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'an object without managedFields');
   t.end();
+});
+
+void t.test('objects whose parsed form would not fit into the heap can all be read', async (t) => {
+  const script = `
+    const { CachedObject } = await import(${JSON.stringify(new URL('cached-object.ts', import.meta.url))});
+    const report = { kind: 'Report', apiVersion: 'a.io/v1', rows: Array(10_000).fill({}) };
+    const all = Array.from({ length: 400 }, () => new CachedObject('a', report, 7, '0').jsonOnly());
+    let rows = 0;
+    for (const { object } of all) rows += await new Promise((resolve) => setImmediate(resolve, object.rows.length));
+    console.log(rows / all.length);`;
+  const flags = ['--max-old-space-size=128', '--max-semi-space-size=1', '--import=tsx', '--input-type=module'];
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--eval', script]);
+  t.match(stdout, '10000');
 });

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { heapHasRoomFor } from '../../base/system/heap-room.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
@@ -127,6 +128,12 @@ export class CachedObject {
     return object;
   }
 
+  /** Unlike `object`, this keeps no parsed object. It serves controllers that list the metadata of all objects. */
+  get metadata(): KubeObject['metadata'] {
+    const object: KubeObject = this.#object ?? this.#packed?.deref() ?? parseObject(this.json);
+    return object.metadata;
+  }
+
   /** Has at least the name, namespace, labels and `type` of `object`, so that most selectors need not parse it. */
   get outline(): KubeObject {
     return this.#outline ?? this.object;
@@ -141,9 +148,10 @@ export class CachedObject {
     this.#release();
   }
 
-  /** Keeps only the JSON of a large object. With the parsed form too, a store within its quota could fill the heap. */
+  /** Keeps only the JSON if the object is large or memory is short. Parsed objects could otherwise fill the heap. */
   #maybeRelease(): void {
-    if (this.bareJson.length >= largeBytes) this.#release();
+    const { length } = this.bareJson;
+    if (length >= largeBytes || !heapHasRoomFor(length)) this.#release();
   }
 
   #release(): void {
@@ -195,6 +203,13 @@ export class CachedObject {
       made.then(settle, () => settle());
     }
     return made;
+  }
+
+  /** Returns a copy without the parsed object, which takes about five times the memory of the JSON. */
+  jsonOnly(): CachedObject {
+    const { kind, apiVersion } = this.#type;
+    const bareJson = this.#bareJson ?? bareJsonOf(this.object);
+    return CachedObject.#ofJson(this, { type: { kind, apiVersion }, bareJson }, this.storedBytes, this.form);
   }
 
   /** Returns a copy with the same revision but different content, for the response to a dry run or a deletion. */

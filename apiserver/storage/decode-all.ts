@@ -5,25 +5,54 @@ import type { KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
-/** Decodes stored objects. Converts the small ones in one batch, and the large ones singly on a worker thread. */
-export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
-  const shown = new Map<KeyValue, CachedObject>();
-  const stored: [KeyValue, CachedObject][] = [];
-  const slices = new Slices();
+/** Converting this much takes about one time slice. */
+const batchBytes = 256 * 1024;
+
+const isLarge = ({ value }: KeyValue): boolean => value.length >= largeBytes;
+
+/** Groups small values, so that they share a call of the conversion webhook. A large value is a batch of its own. */
+function batchesOf(kvs: readonly KeyValue[]): KeyValue[][] {
+  const batches: KeyValue[][] = [];
+  let room = 0;
   for (const kv of kvs) {
-    const isForThread = kv.value.length >= largeBytes && kv.unreadable === undefined;
-    const large = isForThread ? await codec.fromLarge?.(textOf(kv)) : undefined;
-    if (large === undefined) stored.push([kv, CachedObject.decode(kv)]);
-    else shown.set(kv, CachedObject.of(kv, large));
+    const bytes = isLarge(kv) ? batchBytes : kv.value.length;
+    if (bytes >= room) {
+      batches.push([]);
+      room = batchBytes;
+    }
+    batches.at(-1)!.push(kv);
+    room -= bytes;
+  }
+  return batches;
+}
+
+async function convert(batch: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
+  const first = batch[0]!;
+  const objects =
+    codec.fromLarge && isLarge(first) && first.unreadable === undefined
+      ? [await codec.fromLarge(textOf(first))]
+      : await codec.fromStored(batch.map((kv) => CachedObject.decode(kv).object));
+  return batch.map((kv, i) => {
+    const object = objects[i];
+    if (object === undefined) throw new Error(`${kv.key}: the conversion returned no object`);
+    return CachedObject.of(kv, object);
+  });
+}
+
+/** Decodes a stored object, and converts it if there is a codec. */
+export async function decodeOne(kv: KeyValue, codec: ObjectCodec | undefined): Promise<CachedObject> {
+  return codec === undefined ? CachedObject.decode(kv) : (await convert([kv], codec))[0]!;
+}
+
+/** Converts stored objects in time slices. The results hold only their JSON, like objects that need no conversion. */
+export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
+  const objects: CachedObject[] = [];
+  const slices = new Slices();
+  for (const batch of batchesOf(kvs)) {
     if (slices.isOver) await slices.next();
+    for (const converted of await convert(batch, codec)) objects.push(converted.jsonOnly());
   }
-  const converted = stored.length === 0 ? [] : await codec.fromStored(stored.map(([, { object }]) => object));
-  for (const [i, [kv, one]] of stored.entries()) {
-    const object = converted[i];
-    if (object === undefined) throw new Error(`${one.key}: the conversion returned no object`);
-    shown.set(kv, new CachedObject(one.key, object, one.modRevision, one.lease, one.storedBytes, one.form));
-  }
-  return kvs.map((kv) => shown.get(kv) as CachedObject);
+  return objects;
 }
 
 /** Decodes objects in time slices. Without a codec, an invalid one becomes undefined, and the caller reports it. */

@@ -1,4 +1,4 @@
-import { newExpired, newServiceUnavailable, newTooLargeResourceVersion, StatusError } from '../../api/meta/status.ts';
+import { newExpired, newTooLargeResourceVersion, StatusError } from '../../api/meta/status.ts';
 import { Slices } from '../../base/time/slices.ts';
 import { CachedObject, type Selectable } from './cached-object.ts';
 import { decodeContinue, encodeContinue } from './continue-token.ts';
@@ -8,7 +8,6 @@ import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { PageReader } from './page-reader.ts';
 import type { WatchCache } from './watch-cache.ts';
-import { largeBytes } from './large-bytes.ts';
 
 export interface ListQuery {
   /** the prefix of a resource (`/registry/pods/`) or of one of its namespaces (`/registry/pods/default/`) */
@@ -45,8 +44,8 @@ const foundMax = 32;
 const freshnessTimeoutMs = 3_000;
 /** how long the first list request for a resource waits for the cache to be filled */
 const fillingTimeoutMs = 500;
-/** the maximum number of objects that are matched against a selector without yielding to the event loop */
-const selectedAtOnceMax = 2_000;
+/** the maximum total size of objects that are matched against a selector without yielding to the event loop */
+const selectedAtOnceBytesMax = 4 * 1024 * 1024;
 
 const expiredContinue =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list without ' +
@@ -116,7 +115,8 @@ export class ListReader {
     if (await this.#client.progressIsOrdered()) {
       if (await this.#cache.waitFor(revision, freshnessTimeoutMs)) return;
     } else if (await this.#holdsAllOfStore()) return;
-    throw newServiceUnavailable('the watch cache could not catch up with the store in time; try again');
+    const why = 'the watch cache could not catch up with the store in time; try again';
+    throw new StatusError(503, 'ServiceUnavailable', why, { retryAfterSeconds: 1 });
   }
 
   /**
@@ -146,8 +146,11 @@ export class ListReader {
 
   /** True if matching a selector against the objects below `prefix` may take longer than a slice. */
   #isSlowToFilter(prefix: string): boolean {
-    if (this.#cache.count(prefix) > selectedAtOnceMax) return true;
-    for (const { storedBytes } of this.#cache.range(prefix)) if (storedBytes >= largeBytes) return true;
+    let bytes = 0;
+    for (const { storedBytes } of this.#cache.range(prefix)) {
+      bytes += storedBytes;
+      if (bytes > selectedAtOnceBytesMax) return true;
+    }
     return false;
   }
 
@@ -243,7 +246,9 @@ export class ListReader {
       if (revision === 0) revision = page.revision;
       let taken = 0;
       const decoded = await this.#decode(page.kvs);
+      const slices = new Slices();
       for (const entry of decoded) {
+        if (selects !== undefined && slices.isOver) await slices.next();
         if (limit > 0 && items.length === limit) break;
         taken++;
         if (selects === undefined || selects(entry)) items.push(entry);
@@ -255,12 +260,16 @@ export class ListReader {
     }
   }
 
+  /** Takes unchanged objects from the cache, and decodes only the others. */
   async #decode(kvs: readonly KeyValue[]): Promise<CachedObject[]> {
-    if (this.#codec !== undefined) return decodeAll(kvs, this.#codec);
-    return kvs.map((kv) => {
-      const cached = this.#cache.get(kv.key);
-      return cached?.modRevision === kv.modRevision ? cached : CachedObject.decode(kv);
+    const known = kvs.map(({ key, modRevision }) => {
+      const cached = this.#cache.get(key);
+      return cached?.modRevision === modRevision ? cached : undefined;
     });
+    const missing = kvs.filter((_, i) => known[i] === undefined);
+    const decoded = this.#codec ? await decodeAll(missing, this.#codec) : missing.map((kv) => CachedObject.decode(kv));
+    let next = 0;
+    return known.map((cached) => cached ?? decoded[next++]!);
   }
 
   #page(query: ListQuery, items: readonly CachedObject[], revision: number, more: boolean, rest: number): ListResult {

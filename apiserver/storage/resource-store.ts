@@ -15,7 +15,7 @@ import {
   type Operation,
   type RangeGuard,
 } from './etcd-client.ts';
-import { decodeAll } from './decode-all.ts';
+import { decodeOne } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { storedForms } from './stored-forms.ts';
 import type { LatestVersions } from './latest-versions.ts';
@@ -253,8 +253,6 @@ export class ResourceStore {
 
   async #decode(kv: KeyValue): Promise<CachedObject> {
     const cached = this.cache.get(kv.key);
-    if (cached?.modRevision === kv.modRevision) return cached;
-    if (this.#codec === undefined) return CachedObject.decode(kv);
-    return (await decodeAll([kv], this.#codec))[0] as CachedObject;
+    return cached?.modRevision === kv.modRevision ? cached : decodeOne(kv, this.#codec);
   }
 }

@@ -297,7 +297,7 @@ export class WatchCache {
           if (slices.isOver) await slices.next();
         }
       } else for (const entry of await decodeAll(page.kvs, this.#codec)) entries.set(entry.key, entry);
-      if (!page.more) return { entries, revision };
+      if (!page.more || this.#stopped) return { entries, revision };
       key = `${page.kvs.at(-1)?.key ?? ''}\0`;
     }
   }

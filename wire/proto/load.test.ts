@@ -106,8 +106,8 @@ void t.test('large fields at any depth are encoded as protobufjs encodes them, a
     const inners = Array.from({ length: random.below(5) }, () => ({ name: text() }));
     const message = { text: text(), raw: Buffer.from(text()), inners, nested: { a: { name: text() } }, left: text() };
     const expected = Buffer.from(peer.encode(message).finish());
-    const parts = all.encodeParts(message as never);
-    t.ok(expected.equals(all.encode(message as never)) && expected.equals(Buffer.concat(parts)), `seed ${seed}`);
+    const parts = all.encodeParts(message);
+    t.ok(expected.equals(all.encode(message)) && expected.equals(Buffer.concat(parts)), `seed ${seed}`);
     t.equal(parts.includes(message.raw), message.raw.length >= 16_384);
   }
   t.end();

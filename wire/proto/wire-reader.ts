@@ -205,4 +205,3 @@ export class WireReader {
     this.pos += length;
   }
 }
-

@@ -12,6 +12,7 @@ import { Slices } from '../../../base/time/slices.ts';
 import type { CachedObject } from '../../storage/cached-object.ts';
 import type { ListResult } from '../../storage/list-reader.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
+import { yamlCharactersMax } from '../encode-any.ts';
 import { encodeLarge } from '../large-bodies.ts';
 import { metaVersion, partialOf, sendAny, tableOf } from '../answer.ts';
 import { jsonParts, partBytes } from './json-parts.ts';
@@ -63,19 +64,23 @@ function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: 
   return known.parts;
 }
 
+type Ends = readonly [head: Buffer, end: Buffer];
+
 /** Returns the parts of a list's JSON that surround its items. The last field of `list` must be an empty array. */
-function around(list: object): readonly [head: Buffer, end: Buffer] {
-  return [Buffer.from(JSON.stringify(list).slice(0, -2)), Buffer.from(']}\n')];
+function around(list: object, pretty: boolean): Ends {
+  const json = JSON.stringify(list, undefined, pretty ? 2 : 0);
+  return [Buffer.from(json.slice(0, json.lastIndexOf(']'))), Buffer.from(pretty ? '\n  ]\n}\n' : ']}\n')];
 }
 
-function sendJson(ctx: RequestContext, list: object, parts: readonly Buffer[]): void {
-  const [head, end] = around(list);
-  ctx.reply.send(200, 'application/json', [head, ...parts, end]);
-}
+const prettyItem = (item: KubeObject): string => `\n${goJson(item, 2)}`.replaceAll('\n', '\n    ');
 
-async function streamJson(ctx: RequestContext, list: object, parts: AsyncIterable<Buffer>): Promise<void> {
-  const [head, end] = around(list);
-  const stream = ctx.reply.stream(200, 'application/json');
+async function streamJson(
+  ctx: RequestContext,
+  form: Form,
+  [head, end]: Ends,
+  parts: AsyncIterable<Buffer>,
+): Promise<void> {
+  const stream = ctx.reply.stream(200, form.mediaType);
   stream.write(head);
   for await (const part of parts) {
     stream.write(part);
@@ -89,15 +94,52 @@ async function streamJson(ctx: RequestContext, list: object, parts: AsyncIterabl
   stream.end();
 }
 
-const isLong = (items: readonly CachedObject[]): boolean =>
-  items.reduce((sum, { storedBytes }) => sum + storedBytes, 0) > wholeBytesMax;
+/** A list without its items, and the function that returns an item as the client sees it. */
+interface Layout {
+  readonly list: KubeObject;
+  readonly shownOf: (item: CachedObject) => KubeObject;
+}
 
-/** `shownOf` returns an item as the client sees it. It is called for one item at a time, to save memory. */
+function listLayout(entry: ResourceEntry, result: ListResult, form: Form): Layout {
+  const metadata = listMetadata(result, entry.custom !== undefined && form.as === 'object');
+  if (form.as === 'partial') {
+    const list = { kind: 'PartialObjectMetadataList', apiVersion: metaVersion, metadata, items: [] };
+    return { list, shownOf: (item) => partialOf(inRequestedVersion(entry, item)) };
+  }
+  const kind = entry.custom?.listKind ?? `${entry.info.kind}List`;
+  return {
+    list: { kind, apiVersion: apiVersionOf(entry.info), metadata, items: [] },
+    shownOf(item) {
+      const { object } = inRequestedVersion(entry, item);
+      if (entry.custom !== undefined) return object;
+      const { kind: _, apiVersion: __, ...rest } = object;
+      return rest;
+    },
+  };
+}
+
+function tableLayout(
+  ctx: RequestContext,
+  printer: Printer,
+  entry: ResourceEntry,
+  result: ListResult,
+  nowMs: number,
+): Layout {
+  const options = { ...listMetadata(result, false), nowMs };
+  return {
+    list: tableOf(ctx, printer, entry, [], options),
+    shownOf(item) {
+      const { object } = inRequestedVersion(entry, item);
+      const { rows } = tableOf(ctx, printer, entry, [object], { ...options, noHeaders: true });
+      return (rows as KubeObject[])[0]!;
+    },
+  };
+}
+
 async function sendProtobuf(
   ctx: RequestContext,
-  list: KubeObject,
+  { list, shownOf }: Layout,
   items: readonly CachedObject[],
-  shownOf: (item: CachedObject) => KubeObject,
   form: Form,
 ): Promise<void> {
   const gvk = gvkOfObject(list);
@@ -121,44 +163,22 @@ export async function sendList(
   form: Form,
   nowMs: number,
 ): Promise<void> {
-  const metadata = listMetadata(result, entry.custom !== undefined && form.as === 'object');
-  const objectOf = (item: CachedObject): KubeObject => inRequestedVersion(entry, item).object;
-  const isJson = form.mediaType === 'application/json' && !form.pretty;
-  if (form.as === 'table') {
-    const options = { ...metadata, nowMs };
-    if (!isJson) {
-      sendAny(ctx, 200, tableOf(ctx, printer, entry, result.items.map(objectOf), options), form);
-      return;
-    }
-    const rowOf = (item: CachedObject): string => {
-      const { rows } = tableOf(ctx, printer, entry, [objectOf(item)], { ...options, noHeaders: true });
-      return goJson((rows as unknown[])[0]);
-    };
-    sendJson(ctx, tableOf(ctx, printer, entry, [], options), await all(jsonParts(result.items, rowOf)));
-    return;
+  const { items } = result;
+  const layout =
+    form.as === 'table' ? tableLayout(ctx, printer, entry, result, nowMs) : listLayout(entry, result, form);
+  if (form.mediaType === protobufMediaType) return sendProtobuf(ctx, layout, items, form);
+  const { list, shownOf } = layout;
+  const bytes = items.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
+  if (bytes <= yamlCharactersMax && (form.pretty || form.mediaType === 'application/yaml')) {
+    return sendAny(ctx, 200, { ...list, [form.as === 'table' ? 'rows' : 'items']: items.map(shownOf) }, form);
   }
-  const isPartial = form.as === 'partial';
-  const head: KubeObject = {
-    kind: isPartial ? 'PartialObjectMetadataList' : (entry.custom?.listKind ?? `${entry.info.kind}List`),
-    apiVersion: isPartial ? metaVersion : apiVersionOf(entry.info),
-    metadata,
-    items: [],
-  };
-  if (isJson) {
-    const partialJson = (item: CachedObject): string => JSON.stringify(partialOf(objectOf(item)));
-    if (isPartial) sendJson(ctx, head, await all(jsonParts(result.items, partialJson)));
-    else if (ctx.reply.takesParts === true && isLong(result.items)) {
-      await streamJson(ctx, head, jsonParts(result.items, jsonIn(entry, form.slim)));
-    } else sendJson(ctx, head, await itemsJson(entry, result.items, form.slim));
-    return;
+  const hasCachedJson = form.as === 'object' && !form.pretty;
+  const encode = form.pretty ? prettyItem : goJson;
+  const jsonOf = hasCachedJson ? jsonIn(entry, form.slim) : (item: CachedObject) => encode(shownOf(item));
+  const [head, end] = around(list, form.pretty);
+  if (ctx.reply.takesParts === true && bytes > wholeBytesMax) {
+    return streamJson(ctx, form, [head, end], jsonParts(items, jsonOf));
   }
-  const shownOf = (item: CachedObject): KubeObject => {
-    const object = objectOf(item);
-    if (isPartial) return partialOf(object);
-    if (entry.custom !== undefined) return object;
-    const { kind: _, apiVersion: __, ...rest } = object;
-    return rest;
-  };
-  if (form.mediaType === protobufMediaType) await sendProtobuf(ctx, head, result.items, shownOf, form);
-  else sendAny(ctx, 200, { ...head, items: result.items.map(shownOf) }, form);
+  const parts = await (hasCachedJson ? itemsJson(entry, items, form.slim) : all(jsonParts(items, jsonOf)));
+  return ctx.reply.send(200, form.mediaType, [head, ...parts, end]);
 }

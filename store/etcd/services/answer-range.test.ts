@@ -47,7 +47,9 @@ void t.test('every kind of response carries a mix of small and large values unch
   t.teardown(() => client.close());
   const random = seededRandom(1);
   const values = Array.from({ length: 300 }, (_, i) => `${i},`.repeat(1 + random.below(i % 10 === 0 ? 20_000 : 50)));
-  await Promise.all(values.map((value, i) => client.call('KV/Put', { key: bytes(`k${1000 + i}`), value: bytes(value) })));
+  await Promise.all(
+    values.map((value, i) => client.call('KV/Put', { key: bytes(`k${1000 + i}`), value: bytes(value) })),
+  );
   const range = { key: bytes('k'), rangeEnd: bytes('l') };
   const areAll = (kvs: readonly { value: Uint8Array }[]): boolean =>
     kvs.map(({ value }) => text(value)).join(' ') === values.join(' ');

@@ -15,7 +15,8 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 function check(r: RangeRequest): void {
   checkRange(r);
   // like etcd, accept a sort target without a sort order; unlike etcd, we then do not sort each chunk
-  const keyOrder = r.sortOrder === sortOrder.none || (r.sortOrder === sortOrder.ascend && r.sortTarget === sortTarget.key);
+  const keyOrder =
+    r.sortOrder === sortOrder.none || (r.sortOrder === sortOrder.ascend && r.sortTarget === sortTarget.key);
   if (!keyOrder) {
     throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support custom sort orders');
   }
