@@ -6,7 +6,7 @@ const triesMax = 20;
 
 /** Calls `write` with the object, and after a conflict with its latest version. Throws if the object was recreated. */
 export async function retryOnConflict<T extends KubeObject, R>(
-  resource: ResourceClient<T>,
+  resource: Pick<ResourceClient<T>, 'get'>,
   object: T,
   write: (latest: T) => Promise<R>,
 ): Promise<R> {

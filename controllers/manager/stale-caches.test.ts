@@ -117,15 +117,19 @@ void t.test('a token is not deleted while its new service account is missing fro
 
 void t.test('a node stays ready while the renewal of its Lease is missing from the cache', async (test) => {
   const settings = { nodeMonitorPeriodMs: 20, nodeMonitorGraceMs: 100 };
-  const { store, create, freeze } = await start(test, 'node-lifecycle-controller', settings);
+  const { store, server, create, freeze } = await start(test, 'node-lifecycle-controller', settings);
   await freeze('/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases');
   const lease = { metadata: { name: 'alive' }, spec: { renewTime: '2026-01-01T00:00:00Z' } };
   store.create(leases, 'kube-node-lease', lease);
-  for (const name of ['alive', 'dead'])
+  const { intercept } = server;
+  server.intercept = (method, path) =>
+    path.endsWith('/leases/unreadable') ? new FakeStatus(500, 'InternalError', 'corrupt') : intercept(method, path);
+  for (const name of ['unreadable', 'alive', 'dead'])
     create(nodes, { metadata: { name }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
   const node = (name: string): Node => store.get(nodes, '', name);
   await eventually('the node without a Lease is not ready', () => !isReady(node('dead')));
   test.ok(isReady(node('alive')));
+  test.ok(isReady(node('unreadable')), 'a failed read of a Lease changes nothing');
 });
 
 void t.test('Endpoints are deleted if they reach the cache after the deletion of their Service', async (test) => {

@@ -2,12 +2,10 @@ import { normalizeObject } from '../../../api/codec/body.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { Scale } from '../../../api/types/autoscaling-v1.ts';
 import type { CrossVersionObjectReference } from '../../../api/types/autoscaling-v2.ts';
-import { isConflict } from '../../../client/api-errors.ts';
+import { retryOnConflict } from '../../../client/conflicts.ts';
 import { resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ServedKinds } from './served-kinds.ts';
-
-const triesMax = 5;
 
 /** The scale of an autoscaler's target. The target can be of any kind with a scale subresource. */
 export interface TargetScale {
@@ -33,14 +31,7 @@ export async function readScale(
 
 /** Writes the number of replicas, and retries on a conflict. */
 export async function writeScale(client: KubeClient, { path, scale }: TargetScale, replicas: number): Promise<void> {
-  let latest = scale;
-  for (let tries = 1; ; tries++) {
-    try {
-      await client.request('PUT', path, { ...latest, spec: { ...latest.spec, replicas } });
-      return;
-    } catch (error) {
-      if (!isConflict(error) || tries === triesMax) throw error;
-      latest = await getScale(client, path);
-    }
-  }
+  await retryOnConflict({ get: () => getScale(client, path) }, scale, (latest) =>
+    client.request('PUT', path, { ...latest, spec: { ...latest.spec, replicas } }),
+  );
 }

@@ -77,7 +77,7 @@ class NodeMonitor {
     const checks = this.#nodes.list().map(async (node) => {
       const silentMs = nowMs - this.#updateHealth(node, nowMs).heardAtMs;
       const conditions = silentConditions(node, silentMs, settings.nodeMonitorGraceMs, now);
-      if (!conditions || (await this.#isLeaseStale(keyOf(node)))) return node;
+      if (!conditions || (await this.#mayHaveRenewed(keyOf(node)))) return node;
       silent.push({ node, conditions, silentMs });
       return { ...node, status: { ...node.status, conditions } };
     });
@@ -99,11 +99,17 @@ class NodeMonitor {
     return all.filter((node) => readyStatus(node) !== 'True');
   }
 
-  /** True if the server has a renewal that our cache lacks. A lagging watch must not make healthy nodes look dead. */
-  async #isLeaseStale(name: string): Promise<boolean> {
+  /** True if the server may have a renewal that our cache lacks. A lagging watch must not make a node look dead. */
+  async #mayHaveRenewed(name: string): Promise<boolean> {
+    const { client, log } = this.#context;
     const cached = this.#leases.get(name, 'kube-node-lease');
-    const live = await ifFound(this.#context.client.resource(leases).get(name, 'kube-node-lease'));
-    return live !== undefined && live.spec?.renewTime !== cached?.spec?.renewTime;
+    try {
+      const live = await ifFound(client.resource(leases).get(name, 'kube-node-lease'));
+      return live !== undefined && live.spec?.renewTime !== cached?.spec?.renewTime;
+    } catch (error) {
+      log.warn({ node: name, error: messageOf(error) }, 'could not read the Lease of a silent node');
+      return true;
+    }
   }
 
   #updateHealth(node: Node, nowMs: number): Health {

@@ -3,7 +3,8 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { isConflict, isNotFound } from '../../../client/api-errors.ts';
+import { isNotFound } from '../../../client/api-errors.ts';
+import { retryOnConflict } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -17,7 +18,6 @@ import type { ExtendedNeeds } from './extended-resources.ts';
 import { devicesOn, podDevices, unavailableOn } from './pod-devices.ts';
 import { Waiters } from '../../../base/time/waiters.ts';
 
-const conflictsMax = 5;
 /** how often to check whether device preparation has timed out */
 const recheckMs = 5_000;
 
@@ -119,16 +119,8 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /** Writes the allocation, if there is a new one, and reserves the claim for the pod. */
-  async #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
-    let latest = claim;
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await this.#writeOnce(latest, pod, allocation);
-      } catch (error) {
-        if (!isConflict(error) || attempt === conflictsMax) throw error;
-        latest = await this.#claims.get(claim.metadata?.name ?? '', claim.metadata?.namespace);
-      }
-    }
+  #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
+    return retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
   }
 
   async #writeOnce(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {

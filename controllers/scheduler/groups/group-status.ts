@@ -4,13 +4,13 @@ import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../../client/api-errors.ts';
+import { retryOnConflict } from '../../../client/conflicts.ts';
 import { podGroups } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
 const type = 'PodGroupInitiallyScheduled';
-const triesMax = 5;
 
 export type GroupState = Pick<Condition, 'reason' | 'message'> & { readonly isScheduled: boolean };
 
@@ -32,21 +32,14 @@ export async function reportGroup(
 ): Promise<void> {
   const { name = '', namespace, uid } = group.metadata ?? {};
   const resource = client.resource(podGroups);
-  for (let latest = group, tries = 1; ; tries++) {
+  const write = async (latest: PodGroup): Promise<void> => {
     const condition = nextCondition(latest, state, rfc3339(clock.nowMs()));
     if (condition === undefined) return;
-    try {
-      // the resource version keeps an earlier report from overwriting a later one
-      const metadata = { uid, resourceVersion: latest.metadata?.resourceVersion };
-      await resource.patch(name, 'strategic', { metadata, status: { conditions: [condition] } }, namespace, 'status');
-      return;
-    } catch (error) {
-      if (isNotFound(error)) return;
-      if (!isConflict(error) || tries === triesMax) {
-        log.warn({ podGroup: keyOf(group), error: messageOf(error) }, 'could not update the status of a pod group');
-        return;
-      }
-    }
-    latest = await resource.get(name, namespace).catch(() => latest);
-  }
+    // the resource version keeps an earlier report from overwriting a later one
+    const metadata = { uid, resourceVersion: latest.metadata?.resourceVersion };
+    await resource.patch(name, 'strategic', { metadata, status: { conditions: [condition] } }, namespace, 'status');
+  };
+  await ifFound(retryOnConflict(resource, group, write)).catch((error: unknown) => {
+    log.warn({ podGroup: keyOf(group), error: messageOf(error) }, 'could not update the status of a pod group');
+  });
 }
