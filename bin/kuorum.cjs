@@ -51,12 +51,17 @@ async function buildCheckout() {
     if (isBuilt) return;
     refuse(`it is not built, and this user may not write in ${root}. Run \`npm ci\` there as its owner`);
   }
+  // a build can take a minute, which would look like a hang
+  const notice = setTimeout(() => process.stderr.isTTY && console.error('kuorum: Building the changed sources'), 2000);
   try {
     const { build, isHelpCurrent } = await import(pathToFileURL(builder).href);
-    if (!mayWantHelp(process.argv) || !isHelpCurrent()) await build();
+    // `kuorum envtest` builds for the programs in bin/envtest, which have no time to do that
+    if (process.argv[2] === 'envtest' || !mayWantHelp(process.argv) || !isHelpCurrent()) await build();
   } catch (error) {
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
     refuse(`the build tools are not installed. Run \`npm ci\` in ${root}`);
+  } finally {
+    clearTimeout(notice);
   }
 }
 
