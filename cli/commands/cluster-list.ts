@@ -1,9 +1,11 @@
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
-import { hasLostProject, loadState, originOf } from '../../cluster/files.ts';
+import { hasLostProject, linkTarget, loadState, originOf } from '../../cluster/files.ts';
 import { ask, canAsk } from '../ask.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { deleteCluster } from './reset.ts';
@@ -52,6 +54,17 @@ function tableOf(entries: readonly Entry[]): string {
   return alignColumns([['NAME', 'STATE', 'REPLICAS', 'NODES', 'SERVER', 'FOLDER'], ...rows]).join('\n');
 }
 
+const movedNote = 'A project that you have moved counts as gone until you run `kuorum up` in it.';
+
+/** True if the current folder, or one above it, is a project that links to this cluster. */
+function isLinkedHere(dataDir: string): boolean {
+  for (let project = '.'; ; project = join(project, '..')) {
+    const target = linkTarget(join(project, '.kuorum'));
+    if (target !== undefined && isSameFile(target, dataDir)) return true;
+    if (!existsSync(project) || isSameFile(project, '/')) return false;
+  }
+}
+
 /** `kuorum list` */
 export function list(output: string | undefined): void {
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
@@ -60,7 +73,8 @@ export function list(output: string | undefined): void {
   print(entries.length === 0 ? 'No clusters; `kuorum up` creates one' : tableOf(entries));
   for (const { problem } of entries) if (problem !== undefined) print(`\n${problem}`);
   const gone = entries.filter(({ isProjectGone }) => isProjectGone);
-  if (gone.length > 0) print(`\n\`kuorum prune\` deletes ${counted(gone.length, 'cluster')} whose project is gone`);
+  if (gone.length > 0)
+    print(`\n\`kuorum prune\` deletes ${counted(gone.length, 'cluster')} whose project is gone\n${movedNote}`);
 }
 
 /** `kuorum prune` */
@@ -70,8 +84,13 @@ export async function prune(yes: boolean): Promise<void> {
     .map(entryOf)
     .filter(({ isProjectGone }) => isProjectGone);
   if (gone.length === 0) return print('Nothing to delete: the project folder of every cluster still exists');
+  if (gone.some(({ dataDir }) => isLinkedHere(dataDir))) {
+    throw new UserError(
+      'nothing was deleted: this project has moved, so its cluster counts as gone. First keep it with `kuorum up`, or delete it with `kuorum reset`',
+    );
+  }
   if (!yes) {
-    print(`${tableOf(gone)}\n\nA project that you have moved counts as gone until you run \`kuorum up\` in it.`);
+    print(`${tableOf(gone)}\n\n${movedNote}`);
     if (!canAsk()) throw new UserError('nothing was deleted; add --yes to delete these clusters with all their data');
     const answer = await ask('Delete these clusters with all their data? [y/N] ');
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');

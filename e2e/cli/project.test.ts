@@ -122,6 +122,8 @@ void t.test('deleting a project stops its cluster; prune keeps that of a moved, 
   rmSync(at('copy'), { recursive: true });
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));
+  t.match(await tryIn('moved', 'prune --yes'), { code: 1, stderr: /nothing was deleted: this project has moved/ });
+  t.match(await tryIn('moved', 'status'), { code: 0, stderr: /this project has moved/ });
   await runIn('moved', 'up --detach');
   const gone = (await listed()).find(({ isProjectGone }) => isProjectGone)?.dataDir;
   const unit = await runIn('.', `service install --dry-run --data-dir ${gone}`);

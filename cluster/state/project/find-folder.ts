@@ -6,7 +6,7 @@ import { certainDataDir, loadDescription } from '../config/cluster-config.ts';
 import type { Description } from '../config/cluster-config.ts';
 import { homePath } from '../config/home-path.ts';
 import { resolveDataDir, hasCluster } from '../folders/linked-folder.ts';
-import { originalOf } from './origin.ts';
+import { hasLostProject, originalOf } from './origin.ts';
 import { clustersOfProject } from './state-home.ts';
 import { NoAccessError, refuseInaccessible } from '../folders/cluster-owner.ts';
 
@@ -146,7 +146,12 @@ export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): str
     throw new UserError(`${error.message}\n${advice}`, error.exitCode, { cause: error });
   }
   const original = originalOf(folder);
-  if (original === undefined) return resolveDataDir(folder);
+  const dataDir = resolveDataDir(folder);
+  if (dataDir !== folder && hasLostProject(dataDir))
+    warn(
+      'this project has moved. Run `kuorum up` in it: until then, its cluster uses the old paths and counts as gone',
+    );
+  if (original === undefined) return dataDir;
   throw new UserError(
     `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` copies the original project's cluster`,
   );
