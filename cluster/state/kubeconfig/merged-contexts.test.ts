@@ -135,3 +135,10 @@ void t.test('mergedText says that kubectl uses the cluster only if it does', asy
   await mergeKubeconfig(await cluster('namesake', 7300), { file: earlier });
   t.match(text(dir, earlier, merged.file), /^Added .*\nAnother file .*`unset KUBECONFIG`$/);
 });
+
+void t.test('mergeKubeconfig skips the own kubeconfig of another cluster in KUBECONFIG', async (t) => {
+  const other = t.testdir({ 'cluster.json': '{}', kubeconfig: '' });
+  const file = join(dir, 'mine');
+  t.intercept(process, 'env', { value: { ...process.env, KUBECONFIG: `${other}/kubeconfig:${file}` } });
+  t.hasStrict(await mergeKubeconfig(await cluster('exam', 7400), {}), { file });
+});
