@@ -12,6 +12,7 @@ import {
   serviceUrlOf,
   awaitedMachines,
   awaitedText,
+  votersOf,
 } from '../../cluster/cluster.ts';
 import { type ClusterConfig, type Layout, hasOwnStore, parseClusterConfig } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
@@ -73,7 +74,7 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
     command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
     command('kubectl get nodes', 'the nodes'),
     command('kubectl create deployment web --image=nginx --replicas=3', 'some pods'),
-    layout.replicas.length > 1 && hasOwnStore(layout.config)
+    layout.replicas.length > 1 && votersOf(layout).length > 2 && hasOwnStore(layout.config)
       ? command(`${kuorum} kill leader && ${kuorum} status`, 'nothing is lost')
       : command(`${kuorum} status`, 'the components'),
     '',

@@ -11,6 +11,7 @@ import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
   componentRestarter,
+  damageOf,
   dataDirFor,
   folderToStart,
   hasCrashed,
@@ -18,6 +19,7 @@ import {
   keptExportVariables,
   notifyReady,
   onWantedPorts,
+  replicaRoles,
   restartsComponents,
   stopReasonOf,
   switchHint,
@@ -83,11 +85,13 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
   while (!signal.aborted && !isStoppedByCommand(cluster.layout)) {
     const { layout } = current(cluster);
     const known = crashed;
-    crashed = componentsOf(layout).filter((name) => hasCrashed(layout, name));
+    // a replica exits by itself when a command removes its member
+    const isRemoved = (name: string): boolean => ['removed', 'leaves'].includes(replicaRoles(layout)[name] ?? '');
+    crashed = componentsOf(layout).filter((name) => hasCrashed(layout, name) && !isRemoved(name));
     for (const name of crashed.filter((each) => !known.includes(each))) {
-      const next = restartsComponents(layout.config, isService)
-        ? 'It will be restarted'
-        : `Run \`kuorum start ${name}\``;
+      const start = restartsComponents(layout.config, isService) ? undefined : `kuorum start ${name}`;
+      const command = damageOf(layout, name)?.repair ?? start;
+      const next = command === undefined ? 'It will be restarted' : `Run \`${command}\``;
       say(`${name} ${stopReasonOf(layout, name)}. ${next}`);
     }
     const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);

@@ -302,3 +302,11 @@ void t.test('planUpgrade refuses a restart that would cost the majority', (t) =>
   t.strictSame(upgradeOf(two, ['front']), ['restart balancer']);
   t.end();
 });
+
+void t.test('plan names a removed replica, and counts the cluster as running without it', (t) => {
+  const processes = run(all.filter((name) => name !== 'replica-3'));
+  const removed = { ...stopped, processes, members: { 'replica-3': 'removed' } } as const;
+  t.match(plan({ config }, removed), { ranBefore: true, notes: [/`kuorum member add replica-3`$/] });
+  t.strictSame(plan({ config: sized(1) }, removed).notes, []);
+  t.end();
+});

@@ -17,7 +17,7 @@ import type { Wanted } from './wanted.ts';
 export interface Plan {
   readonly wanted: Wanted;
   readonly steps: readonly Step[];
-  /** warnings for the user: settings that need a restart, and nodes that stop without a drain */
+  /** warnings for the user: settings that need a restart, nodes that stop without a drain, and removed replicas */
   readonly notes: readonly string[];
   /** the components that were not running before the plan. If the plan fails, they are stopped again */
   readonly stopped: readonly string[];
@@ -121,6 +121,11 @@ function notesOn(observed: Observed, config: ClusterConfig, undrained: readonly 
   return [...(unapplied.length > 0 ? [settings] : []), ...(undrained.length > 0 ? [drain] : [])];
 }
 
+const removedNotes = (layout: Layout, observed: Observed, leaving: readonly string[]): string[] =>
+  replicasThat(layout, observed, 'removed')
+    .filter((name) => !leaving.includes(name))
+    .map((name) => `${name} was removed, and stays down. To add it again, run \`kuorum member add ${name}\``);
+
 /**
  * Refuses a resize while components of an older version run: an older balancer does not notice new replicas, and older
  * store members accept only one learner.
@@ -150,14 +155,15 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   };
   const changed = stored && changedKeys(valuesOf(stored), valuesOf(config));
   const stopped = componentsOf(layout).filter((name) => stateIn(found, name) === 'stopped');
+  const isMissing = (name: string): boolean => stopped.includes(name) && found.members[name] !== 'removed';
   const drained = nodesToDrain(config, found);
   const isServing = hasMajority(layout, observed);
   const isRestored = found.isRestored || snapshot !== undefined;
   const facts = {
     wanted,
-    notes: notesOn(found, config, isServing ? [] : drained),
+    notes: [...notesOn(found, config, isServing ? [] : drained), ...removedNotes(layout, observed, resize.leaving)],
     stopped,
-    ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some((name) => stopped.includes(name)),
+    ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some(isMissing),
     voters: [
       ...(staysLearner(layout) ? [] : replicasThat(layout, observed, undefined, 'lost')),
       ...votersElsewhere(layout),

@@ -7,7 +7,7 @@ import { refuseRemoved } from '../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas, replicaPlace, routerName } from '../state/layout/layout.ts';
 import { findState, loadState } from '../state/layout/state.ts';
 import { ChangeLease } from '../members/change-lease.ts';
-import { checkDamage } from '../members/lost-replicas.ts';
+import { checkDamage, damageOf } from '../members/lost-replicas.ts';
 import { quorumOf } from '../members/majority.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { stateOf, noteAborted } from '../processes/processes.ts';
@@ -45,7 +45,13 @@ export async function withRun<T>(
     say,
     options,
     lease,
-    outcome: new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress }),
+    outcome: new StartOutcome({
+      members: voters,
+      quorum: quorumOf(layout.config, voters),
+      isNew,
+      progress,
+      repairOf: (replica) => damageOf(layout, replica)?.repair,
+    }),
     starts: new Map(),
     oldData: new Map(),
     // release the lease before taking the cluster's lock, to avoid a deadlock: the lock's holder may need the lease

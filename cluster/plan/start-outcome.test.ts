@@ -35,3 +35,13 @@ void t.test('StartOutcome: a start that fails on a paused component says how to 
   await t.rejects(outcome.addPaused('replica-2'), /^replica-2 is paused; .*`kuorum resume replica-2`$/);
   await t.rejects(outcome.addPaused('front'), /^balancer is paused; .*`kuorum resume balancer`$/);
 });
+
+void t.test('StartOutcome: a replica that needs a repair is not advised to start again', async (t) => {
+  const repairOf = (name: string): string => `kuorum replace ${name}`;
+  const outcome = new StartOutcome({ members, quorum: 2, isNew: false, progress: () => {}, repairOf });
+  await outcome.add('replica-3', 'ready', Promise.reject(new Error('removed')));
+  t.equal(
+    outcome.faults.get('replica-3'),
+    'removed\n    it cannot start with this data; run `kuorum replace replica-3`',
+  );
+});

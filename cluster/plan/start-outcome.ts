@@ -13,6 +13,8 @@ interface StartOutcomeOptions {
   /** true for the cluster's first start, which any failure aborts; that is safe because there is no data yet */
   readonly isNew: boolean;
   readonly progress: Progress;
+  /** returns the command that repairs a replica, if another start would fail again */
+  readonly repairOf?: (replica: string) => string | null | undefined;
 }
 
 /**
@@ -57,6 +59,8 @@ export class StartOutcome {
   #whatToDo(component: string): string {
     const again = `see \`kuorum logs ${component}\`, then start it again with \`kuorum start ${plainName(component)}\``;
     if (!component.startsWith('replica-')) return again;
+    const repair = this.#options.repairOf?.(component);
+    if (repair) return `it cannot start with this data; run \`${repair}\``;
     return `${again} or replace it with \`kuorum replace ${component}\``;
   }
 }
