@@ -40,7 +40,7 @@ export type { MemberRequest } from './plan/plan-members.ts';
 export { changeMembers, healReplicas, performSteps, planMemberRequest, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';
 export { type Step, stepText } from './plan/steps/steps.ts';
-export { type UpOptions, folderToStart, onWantedPorts, wantedFor } from './plan/wanted.ts';
+export { type UpOptions, folderToStart, onWantedPorts, originAfterScale, wantedFor } from './plan/wanted.ts';
 export { isInFleet } from './processes/fleet.ts';
 export { onFreePorts } from './processes/free-port.ts';
 export { knownComponent, ownComponents } from './processes/own-components.ts';

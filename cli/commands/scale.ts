@@ -1,6 +1,6 @@
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
-import { Cluster, runningComponents, withChoices } from '../../cluster/cluster.ts';
+import { Cluster, originAfterScale, runningComponents, withChoices } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
 import { loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -27,7 +27,8 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
       refuseOnMachines(config, 'a change of replicas', 'Use `kuorum invite --replica` and `kuorum machine remove`');
     // new replicas read the files that the flags name, which may have changed since the others started
     if (replicas !== undefined && replicas > own.length) await checkFlags(layout);
-    return Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false) }, print);
+    const origin = originAfterScale(dataDir, { replicas, nodes });
+    return Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false), origin }, print);
   };
   if (dryRun === true) return printSteps(await planFor(loadState(dataDir)));
   await changeCluster(dataDir, async (layout) => {

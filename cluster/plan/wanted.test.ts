@@ -6,7 +6,7 @@ import { tableFileOf } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
 import { noteOrigin } from '../state/project/origin.ts';
-import { folderToStart, wantedFor } from './wanted.ts';
+import { folderToStart, originAfterScale, wantedFor } from './wanted.ts';
 
 void t.test('up and doctor warn about a Service CIDR that has no address for kube-dns', (t) => {
   const dir = t.testdir({
@@ -81,5 +81,23 @@ void t.test('up says that the cluster keeps the settings of a deleted cluster.ya
   const given = { port: 7443, 'network.openOn': ['eth0'], 'store.endpoints': ['http://127.0.0.1:2379'] };
   noteOrigin(dataDir, { file: 'cluster.yaml', given });
   t.match(notes(), /\. A new cluster\.yaml must repeat port, store\.endpoints, and resets/);
+  t.end();
+});
+
+void t.test('scale overrides an earlier edit of its number in cluster.yaml, and no other edit', (t) => {
+  const dataDir = t.testdir();
+  t.chdir(dataDir);
+  saveState({ ...parseClusterConfig('nodes: {count: 6}', 'c'), dataDir });
+  const wanted = () => wantedFor({ dataDir }, folderToStart({ dataDir }), dataDir).config;
+  for (const edited of ['replicas: 5\nnodes: {count: 1}', 'replicas: 5']) {
+    noteOrigin(dataDir, { file: 'cluster.yaml', given: { 'nodes.count': 3 } });
+    writeFileSync('cluster.yaml', edited);
+    noteOrigin(dataDir, originAfterScale(dataDir, { nodes: 6 }));
+    t.hasStrict(wanted(), { replicas: 5, nodes: { count: 6 } });
+  }
+  writeFileSync('cluster.yaml', 'nodes: {count: 4}');
+  t.equal(wanted().nodes.count, 4, 'a later edit wins');
+  writeFileSync('cluster.yaml', '[');
+  t.strictSame(originAfterScale(dataDir, { nodes: 6 }), {});
   t.end();
 });

@@ -147,6 +147,22 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   return { config, origin: { file: relative(folder, homePath(file)), given: now.given }, notes };
 }
 
+/**
+ * Returns the origin to save with a `kuorum scale`. It marks earlier edits of the same numbers in cluster.yaml as
+ * applied, so that the next `up` does not undo the more recent change.
+ */
+export function originAfterScale(dataDir: string, { replicas, nodes }: Choices): Origin {
+  try {
+    const { links = dataDir, file, given } = originOf(dataDir);
+    if (file === undefined || given === undefined) return {};
+    const now = loadDescription(resolve(links, file)).given;
+    const keys = [...(replicas === undefined ? [] : ['replicas']), ...(nodes === undefined ? [] : ['nodes.count'])];
+    return { given: { ...given, ...Object.fromEntries(keys.map((key) => [key, now[key]])) } };
+  } catch {
+    return {}; // `scale` also works while the file is missing or invalid
+  }
+}
+
 /** Assigns free ports to a new cluster if the user passed `--port 0`. */
 export const onWantedPorts = (config: ClusterConfig, { port }: UpOptions): ClusterConfig | Promise<ClusterConfig> =>
   port === anyPort && findState(config.dataDir) === undefined ? onReservedPorts(config) : config;
