@@ -4,7 +4,7 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
-import { ifFound } from '../../../client/api-errors.ts';
+import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -124,7 +124,12 @@ export async function drainNodes(
   names: readonly string[],
   options: DrainOptions = {},
 ): Promise<void> {
-  await setCordons(client, new Set(names), true);
+  await setCordons(client, new Set(names), true).catch((error: unknown) => {
+    if (!isRefusedWrite(error)) throw error;
+    throw new UserError(
+      `cannot cordon ${nodesText(names)} for the drain: ${error.message}. Change or delete that webhook or policy with kubectl, and try again`,
+    );
+  });
   try {
     await evictAll(client, names, options);
   } catch (error) {

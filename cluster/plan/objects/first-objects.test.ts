@@ -23,7 +23,10 @@ void t.test('a write that an alarm of the store refuses gives a warning at once'
   const said: string[] = [];
   for (const cause of ['corrupt cluster', 'mvcc: database space exceeded']) {
     const step = () => Promise.reject(new ApiError(500, '', `etcdserver: ${cause}`));
-    await unlessRefused(step, (line) => void said.push(line));
+    await unlessRefused('write it', step, (line) => void said.push(line));
   }
-  t.match(said, [/^Warning: the replicas have different data/, /^Warning: the store has reached its quota/]);
+  t.match(said, [
+    /^Warning: cannot write it: the replicas have different data/,
+    /^Warning: cannot write it: the store has reached its quota/,
+  ]);
 });

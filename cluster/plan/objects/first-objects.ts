@@ -42,11 +42,13 @@ export async function untilAnswered(step: () => Promise<void>, clock = systemClo
  * Runs a step that writes objects, and only warns if admission or an alarm refuses it. The user needs a running cluster
  * to remove the cause.
  */
-export const unlessRefused = (step: () => Promise<void>, say: ReportProgress): Promise<void> =>
+export const unlessRefused = (what: string, step: () => Promise<void>, say: ReportProgress): Promise<void> =>
   untilAnswered(step).catch((error: unknown) => {
     if (!isRefused(error)) throw error;
     const cause = alarmBehind(messageOf(error))?.text ?? messageOf(error);
-    say(`Warning: ${cause}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`);
+    say(
+      `Warning: cannot ${what}: ${cause}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`,
+    );
   });
 
 /** Pods in the namespace `default` are refused until this account exists, so we do not wait for its controller. */
@@ -69,5 +71,5 @@ export async function ensureFirstObjects(
       ? [() => ensureServiceProxyRights(client), () => ensureMonitoringService(client, layout)]
       : []),
   ];
-  await Promise.all(steps.map((step) => unlessRefused(step, say)));
+  await Promise.all(steps.map((step) => unlessRefused("write one of the cluster's own objects", step, say)));
 }

@@ -95,7 +95,9 @@ export const certificates: StepKind<{ names: readonly string[] }> = {
 
 export const kubeconfig: StepKind = {
   text: () => 'keep the kubeconfig up to date',
-  perform: (_, { layout }) => renewKubeconfigs(layout),
+  perform: (_, { layout }) => {
+    renewKubeconfigs(layout);
+  },
 };
 
 /** Starts a component without waiting until it is ready, so that all components start at the same time. */
@@ -149,7 +151,8 @@ export const objects: StepKind = {
 
 export const nodes: StepKind = {
   text: () => 'make the Node objects match nodes.count and nodes.groups',
-  perform: (_, { layout, client, say }) => unlessRefused(() => ensureWantedNodes(client(), layout.config), say),
+  perform: (_, { layout, client, say }) =>
+    unlessRefused('update the Node objects', () => ensureWantedNodes(client(), layout.config), say),
 };
 
 export const copyVolumes: StepKind = {
