@@ -32,7 +32,7 @@ export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';
 export { adminClient } from './state/pki/admin-client.ts';
 export { caNames, checkAuthorities } from './state/pki/authorities.ts';
 export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';
-export { hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';
+export { hasLostContext, hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';
 export { readCertificate, readPair, readPkiFile, unusableFileOf } from './state/pki/pem-files.ts';
 export type { Plan } from './plan/plan.ts';
 export { replicasToHeal } from './members/lost-replicas.ts';

@@ -35,7 +35,10 @@ export function clusterOf(access: KubeAccess): UsersCluster {
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error;
     const isOwn = context === undefined && paths.length === 1 && hasCluster(dirname(paths[0]!));
-    const advice = isOwn && basename(paths[0]!) === 'kubeconfig' ? '. `kuorum up` writes the file again' : '';
+    const repair = error.message.includes(': no context "')
+      ? "Choose another with `kubectl config use-context`. If you have deleted the cluster's own, `kuorum up` restores it"
+      : 'Correct the file, or delete it: `kuorum up` writes the file again';
+    const advice = isOwn && basename(paths[0]!) === 'kubeconfig' ? `. ${repair}` : '';
     throw new UserError(error.message + advice, 1, { cause: error });
   }
 }

@@ -5,6 +5,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import {
   caNames,
   checkAuthorities,
+  hasLostContext,
   hasWholeKubeconfig,
   leafCertificatesOf,
   readCertificate,
@@ -64,7 +65,7 @@ export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): 
     return report('certificates', `missing or damaged in ${pkiDir}: ${unusable.join(', ')}`, renewalOf(layout));
   }
   if (expired.length > 0) return warning('certificates', `expired: ${expired.join(', ')}`, 'kuorum up');
-  if (!hasWholeKubeconfig(layout))
+  if (!hasWholeKubeconfig(layout) || hasLostContext(layout))
     return warning('certificates', `${layout.kubeconfig} is missing or damaged`, 'kuorum up');
   const exposed = exposedSecrets(layout);
   if (exposed.length > 0)

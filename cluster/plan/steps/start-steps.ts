@@ -3,6 +3,7 @@ import { counted } from '../../../base/text/counted.ts';
 import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts';
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
 import { valuesOf } from '../../state/config/config-values.ts';
+import { maybeRestoreContext } from '../../state/kubeconfig/kubeconfig-file.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { plainName } from '../../state/layout/component-names.ts';
 import { replicaNamed } from '../../state/layout/layout.ts';
@@ -97,6 +98,7 @@ export const kubeconfig: StepKind = {
   text: () => 'keep the kubeconfig up to date',
   perform: (_, { layout }) => {
     renewKubeconfigs(layout);
+    maybeRestoreContext(layout);
   },
 };
 

@@ -80,5 +80,7 @@ export const explainSystemErrors = (message: string): string =>
 export function readableErrorText(error: unknown): string {
   if (error instanceof UserError) return explainSystemErrors(error.message);
   if (error instanceof ApiError) return error.message;
+  // compare the name, because importing the class would load the YAML parser in every process
+  if (error instanceof Error && error.name === 'KubeconfigError') return error.message;
   return machineErrorText(error) ?? (error instanceof Error ? (error.stack ?? error.message) : messageOf(error));
 }

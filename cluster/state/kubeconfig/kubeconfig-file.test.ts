@@ -9,7 +9,7 @@ import { layoutOf } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { readPair } from '../pki/pem-files.ts';
-import { kubeconfigFor, writeKubeconfig } from './kubeconfig-file.ts';
+import { hasLostContext, kubeconfigFor, maybeRestoreContext, writeKubeconfig } from './kubeconfig-file.ts';
 
 void t.test('certificates that are not yet valid are replaced, and the kubeconfig is updated', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
@@ -76,4 +76,23 @@ void t.test('a renewal keeps the user’s namespace and contexts, but replaces i
   contexts.push({ name: 'other', context: { cluster: 'other', user: 'jane' } });
   t.strictSame(await afterRenewal(stringify({ ...fresh(), contexts })), { ...fresh(), contexts });
   t.strictSame(await afterRenewal(`${stringify(fresh())}[`), fresh());
+});
+
+void t.test('a lost current context is restored, and the user’s contexts stay', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const fresh = parse(kubeconfigFor(layout, 'admin'));
+  const alice = { name: 'alice', context: { cluster: 'kuorum', user: 'alice' } };
+  const whole = { ...fresh, contexts: [alice, ...fresh.contexts] };
+  for (const [edit, isLost] of [
+    [{ contexts: [alice] }, true],
+    [{ 'current-context': '' }, true],
+    [{ 'current-context': 'alice', contexts: [alice] }, false],
+    [{ 'current-context': 'in-another-file' }, false],
+  ] as const) {
+    writeFileSync(layout.kubeconfig, stringify({ ...whole, ...edit }));
+    t.equal(hasLostContext(layout), isLost);
+    maybeRestoreContext(layout);
+    t.strictSame(parse(readFileSync(layout.kubeconfig, 'utf8')), isLost ? whole : { ...whole, ...edit });
+  }
 });

@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import { KubeconfigMergeError, renewEntry } from './merge-entries.ts';
+import { KubeconfigMergeError, lacksContext, mergeEntry, renewEntry } from './merge-entries.ts';
 import type { KubeconfigEntry } from './merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from '../pki/pem-files.ts';
@@ -83,4 +83,20 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const isUsable = hasWholeKubeconfig(layout, present) && needed.every((part) => updated.includes(part));
   const text = isUsable ? updated : kubeconfigFor(layout, 'admin');
   if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
+}
+
+/** True if the kubeconfig has lost its current context. False for invalid YAML, which the user may still correct. */
+export function hasLostContext(layout: Layout): boolean {
+  try {
+    return lacksContext(textOf(layout), layout.config.name);
+  } catch (error) {
+    if (error instanceof KubeconfigMergeError) return false;
+    throw error;
+  }
+}
+
+/** Makes the cluster's context the current one if the kubeconfig has none. The user's entries stay. */
+export function maybeRestoreContext(layout: Layout): void {
+  if (hasLostContext(layout))
+    writeWholeSync(layout.kubeconfig, mergeEntry(textOf(layout), adminEntry(layout, layout.config.name)));
 }

@@ -153,6 +153,16 @@ export function mergeEntry(source: string, entry: KubeconfigEntry): string {
   return write(document, source);
 }
 
+/**
+ * True if `source` has no current context, or if that is `name` and was deleted. A context of any other name may be
+ * defined in another file of $KUBECONFIG.
+ */
+export function lacksContext(source: string, name: string): boolean {
+  const document = read(source);
+  if (isEmpty(document.get('current-context', true))) return true;
+  return document.get('current-context') === name && entryNamed(listOf(document, 'contexts'), name) === undefined;
+}
+
 function putUser(document: Document, { name, certificate, key }: KubeconfigEntry): void {
   const values = { 'client-certificate-data': certificate, 'client-key-data': key };
   put(document, 'users', userOf(name), 'user', values);
