@@ -112,7 +112,10 @@ async function ownProblems(
   const cluster = Cluster.open(own.dataDir);
   const status = await cluster.status();
   const { replicas, halted } = replicasOf(status, [], (name) => cluster.isCutOff(name));
-  const problems = replicaProblems(replicas);
+  // here, a stopped balancer means a stopped cluster, for which starting a replica is not enough
+  const problems = replicaProblems(
+    balancer === 'stopped' ? replicas.map((each) => ({ repair: 'kuorum up', ...each })) : replicas,
+  );
   // without a majority, the remaining API servers let the list of each kind wait until it times out
   if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));

@@ -62,5 +62,6 @@ void t.test('commands say what to do while components are down', { skip }, async
   t.match(await run('url', 'web'), { code: 1, stderr: /only 1 of 3 replicas are running.*`kuorum resume replica-2`/ });
 
   await run('down');
+  t.match(await run('why'), { code: 2, stderr: /replica-1 does not run\. Run `kuorum up`/ });
   t.match(await run('url', 'web'), { code: 1, stderr: /the cluster is not running.*`kuorum up`/ });
 });

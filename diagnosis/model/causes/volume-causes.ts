@@ -43,10 +43,17 @@ function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly Persi
   const found = volumes.length === 0 ? 'No volume is free.' : `Checked: ${abbreviatedList(volumes.map(volumeText))}.`;
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
+  // a default class would have been written into the claim
+  const noDefault =
+    spec?.storageClassName === undefined && !spec?.volumeName
+      ? ' No StorageClass is the default. In Kuorum, `kuorum up` creates one if there is no class at all.'
+      : '';
   const advice = volumes.some(isReusable)
     ? 'To reuse a Released volume with its old data, remove its spec.claimRef. Or create another volume.'
     : "Make the claim's size, access mode, class and selector fit a volume, or name a StorageClass that creates volumes.";
-  return bad(`${effect}: no PersistentVolume suits it`, `It asks for ${wanted}. ${found}`, advice, { field: 'spec' });
+  return bad(`${effect}: no PersistentVolume suits it`, `It asks for ${wanted}. ${found}`, advice + noDefault, {
+    field: 'spec',
+  });
 }
 
 function pendingCause(claim: PersistentVolumeClaim, cluster: ClusterView): Cause | undefined {
