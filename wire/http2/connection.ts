@@ -39,6 +39,8 @@ interface HeaderBlock {
 export interface ServedStream extends SendingStream {
   /** true if the peer has finished sending */
   readonly halfClosed: boolean;
+  /** true once the response has begun; the client may then cancel the stream at any rate */
+  readonly headersSent?: boolean;
 }
 
 /** The streams of a connection. Methods may throw StreamError, which resets the stream. */
@@ -239,8 +241,8 @@ export class Connection<Stream extends ServedStream, Head> {
     if (payload.length !== 4) throw new ConnectionError(errorCode.frameSizeError, 'RST_STREAM must have four bytes');
     const stream = this.#streams.get(streamId);
     if (stream === undefined) return;
+    if (!stream.headersSent && this.#flood.isNew(streamId, this.heardAtMs)) this.#count('reset');
     this.#streams.drop(stream, payload.readUInt32BE(0));
-    this.#count('reset');
   }
 
   #onSettings({ streamId, flags, payload }: Frame): void {
@@ -349,6 +351,7 @@ export class Connection<Stream extends ServedStream, Head> {
     if (this.#writer.hasReset(streamId) || (this.#isClient && streamId <= this.#lastStreamId)) return;
     if (streamId <= this.#lastStreamId) throw new ConnectionError(errorCode.streamClosed, 'HEADERS on a closed stream');
     this.#lastStreamId = streamId;
+    this.#flood.opened(streamId, this.heardAtMs);
     if (this.#closing) throw new StreamError(streamId, errorCode.refusedStream, 'the server is stopping');
     this.#streams.open(streamId, decoded.head(streamId), decoded.fields, endStream);
   }

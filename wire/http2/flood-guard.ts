@@ -7,7 +7,7 @@ const perSecondMax = {
   /** each PING and SETTINGS frame needs an acknowledgement */
   ping: 1000,
   settings: 200,
-  /** streams that the client opens and then resets (Rapid Reset, CVE-2023-44487) */
+  /** streams that the client opens and at once resets, before any response (Rapid Reset, CVE-2023-44487) */
   reset: 1000,
   /** frames without content: empty DATA, PRIORITY, unknown types */
   empty: 20_000,
@@ -18,10 +18,24 @@ export type FloodKind = keyof typeof perSecondMax;
 export class FloodGuard {
   readonly #nowMs: () => number;
   #since = 0;
+  /** Streams from this id on are new until `#newUntilMs`. This saves a timestamp on each stream. */
+  #firstNewId = 0;
+  #newUntilMs = -Infinity;
   readonly #counts: Record<FloodKind, number> = { ping: 0, settings: 0, reset: 0, empty: 0 };
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
+  }
+
+  opened(streamId: number, nowMs: number): void {
+    if (nowMs < this.#newUntilMs) return;
+    this.#firstNewId = streamId;
+    this.#newUntilMs = nowMs + windowMs;
+  }
+
+  /** True if the stream was opened in the current second. The limit of concurrent streams bounds the older ones. */
+  isNew(streamId: number, nowMs: number): boolean {
+    return streamId >= this.#firstNewId && nowMs < this.#newUntilMs;
   }
 
   count(kind: FloodKind): void {
