@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
 import { keyBytes as b } from '../../mvcc/key-name.ts';
 import type { StoredValue, StoreEvent } from '../../mvcc/types.ts';
 import { etcd } from '../state-machine/command.ts';
@@ -59,5 +60,19 @@ void t.test('responses without events are encoded by the plain codec', (t) => {
   const created = { header, watchId: 4, created: true };
   t.strictSame(watchAnswerCodec.encode(created), codec.encode(created));
   t.match(watchAnswerCodec.decode(watchAnswerCodec.encode(created)), { watchId: 4, created: true });
+  t.end();
+});
+
+void t.test('each watcher gets its own events, and watchers of the same events share their bytes', (t) => {
+  const random = seededRandom(1);
+  const encoder = new WatchResponseEncoder();
+  const others = ['c', 'd', 'e'].map((key) => ({ ...put, kv: kv(key, 9) }));
+  for (let watchId = 0; watchId < 50; watchId++) {
+    const events = [put, ...others.filter(() => random.next() < 0.5)];
+    const delivery = { header, watchId, events, prevKv: true, fragment: false };
+    const first = encoder.encode(delivery);
+    t.equal(Buffer.compare(watchAnswerCodec.encode(first), codec.encode({ header, watchId, events })), 0);
+    t.equal(encoder.encode({ ...delivery, events: [...events] }).parts.at(-1), first.parts.at(-1));
+  }
   t.end();
 });

@@ -16,10 +16,16 @@ export const watchAnswerCodec: MessageCodec<WatchAnswer> = orEncoded<Loose<Watch
 export interface Delivery {
   readonly header: ResponseHeader;
   readonly watchId: number;
+  /** at least one */
   readonly events: readonly StoreEvent[];
   readonly prevKv: boolean;
   /** more events of the same revision follow */
   readonly fragment: boolean;
+}
+
+interface EncodedEvents {
+  readonly events: readonly StoreEvent[];
+  readonly parts: readonly Uint8Array[];
 }
 
 const fragmentField = Uint8Array.of(0x38, 1);
@@ -27,11 +33,12 @@ const fragmentField = Uint8Array.of(0x38, 1);
 /**
  * Builds responses from parts that are encoded only once for all watchers:
  *
- *     header │ watch id │ fragment │ event │ event │ ...       fields 1, 2, 7, 11
+ *     header │ watch id │ fragment │ events       fields 1, 2, 7, 11
  */
 export class WatchResponseEncoder {
-  readonly #plain = new WeakMap<StoreEvent, Uint8Array>();
-  readonly #withPrevious = new WeakMap<StoreEvent, Uint8Array>();
+  /** both maps hold encoded lists of events, by their first event */
+  readonly #plain = new WeakMap<StoreEvent, EncodedEvents>();
+  readonly #withPrevious = new WeakMap<StoreEvent, EncodedEvents>();
   /** the encoded watch ids, indexed by id. An array suffices, because each stream numbers its watches from 0 */
   readonly #ids: Uint8Array[] = [];
   #header: { readonly revision: number; readonly raftTerm: number; readonly bytes: Uint8Array } | undefined;
@@ -39,7 +46,7 @@ export class WatchResponseEncoder {
   encode({ header, watchId, events, prevKv, fragment }: Delivery): EncodedMessage {
     const parts = [this.#headerBytes(header), this.#idBytes(watchId)];
     if (fragment) parts.push(fragmentField);
-    for (const event of events) parts.push(this.#eventBytes(event, prevKv));
+    for (const part of this.#eventParts(events, prevKv)) parts.push(part);
     return new EncodedMessage(parts);
   }
 
@@ -60,13 +67,14 @@ export class WatchResponseEncoder {
     return this.#ids[watchId]!;
   }
 
-  #eventBytes(event: StoreEvent, prevKv: boolean): Uint8Array {
-    const known = prevKv ? this.#withPrevious : this.#plain;
-    let bytes = known.get(event);
-    if (bytes === undefined) {
-      bytes = codec.encode({ events: [prevKv ? event : { type: event.type, kv: event.kv }] });
-      known.set(event, bytes);
+  #eventParts(events: readonly StoreEvent[], prevKv: boolean): readonly Uint8Array[] {
+    const cache = prevKv ? this.#withPrevious : this.#plain;
+    const known = cache.get(events[0]!);
+    if (known?.events.length === events.length && known.events.every((event, i) => event === events[i])) {
+      return known.parts;
     }
-    return bytes;
+    const parts = codec.encodeParts({ events: prevKv ? events : events.map(({ type, kv }) => ({ type, kv })) });
+    cache.set(events[0]!, { events, parts });
+    return parts;
   }
 }

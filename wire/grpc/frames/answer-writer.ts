@@ -36,8 +36,7 @@ export class AnswerWriter extends MessageWriter<Call> {
   /** Sends one message that consists of `parts`. */
   send(call: Call, parts: readonly Uint8Array[]): void {
     if (!call.headersSent) this.#writeHeaders(call);
-    if (parts.length === 1) this.message(call, parts[0]!, 0);
-    else this.queueMessage(call, parts);
+    this.message(call, parts, 0);
   }
 
   /** Ends the call now, or, if flow control still blocks some of its data, after that data is sent. */

@@ -13,8 +13,8 @@ import { streamWindow } from './call-settings.ts';
 export interface CallOutlet {
   readonly peer: string;
   readonly peerCommonName: string | undefined;
-  send(call: Call, message: Uint8Array): void;
-  sendParts(call: Call, parts: readonly Uint8Array[]): void;
+  /** sends one message that consists of `parts` */
+  send(call: Call, parts: readonly Uint8Array[]): void;
   /** the handler has read a message, so the client may send more */
   taken(call: Call): void;
   /** discards the responses and the status that wait for flow control */
@@ -120,7 +120,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 
   send(message: unknown): boolean {
     if (this.closed || this.status !== undefined) return true;
-    this.#outlet.send(this, this.method.response.encode(message));
+    this.#outlet.send(this, encoded(this.method, message));
     return this.hasRoom;
   }
 
@@ -187,9 +187,8 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 
   #answer(result: unknown): void {
     if (this.closed) return;
-    const { kind, response } = this.method;
     try {
-      if (kind === 'unary') this.#outlet.sendParts(this, response.encodeParts?.(result) ?? [response.encode(result)]);
+      if (this.method.kind === 'unary') this.#outlet.send(this, encoded(this.method, result));
       this.#outlet.finish(this, grpcCode.ok, '');
     } catch (error) {
       this.fail(error);
@@ -199,6 +198,9 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 
 const emptyMessage = Buffer.alloc(0);
 const cancelledError = (): GrpcError => new GrpcError(grpcCode.cancelled, 'context canceled');
+
+const encoded = ({ response }: Method, message: unknown): readonly Uint8Array[] =>
+  response.encodeParts?.(message) ?? [response.encode(message)];
 
 export function decoded(method: Method, bytes: Buffer): unknown {
   try {

@@ -104,15 +104,11 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     return nextMs;
   }
 
-  send(call: Call, message: Uint8Array): void {
+  send(call: Call, parts: readonly Uint8Array[]): void {
     if (call.closed || this.#ended) return;
-    if (!call.plain) this.#writer.send(call, [message]);
-    else if (call.headersSent) this.#writer.sendPlain(call, message);
-    else this.#writer.sendPlainHead(call, message as unknown as PlainHead);
-  }
-
-  sendParts(call: Call, parts: readonly Uint8Array[]): void {
-    if (!call.closed && !this.#ended) this.#writer.send(call, parts);
+    if (!call.plain) this.#writer.send(call, parts);
+    else if (call.headersSent) this.#writer.sendPlain(call, parts[0]!);
+    else this.#writer.sendPlainHead(call, parts[0] as unknown as PlainHead);
   }
 
   dropUnsent(call: Call): void {

@@ -18,7 +18,7 @@ export class ClientWriter extends MessageWriter<ClientCall> {
 
   /** `last` means that no more requests follow. */
   send(call: ClientCall, request: Uint8Array, last: boolean): void {
-    const wasSent = this.message(call, request, last ? frameFlag.endStream : 0);
+    const wasSent = this.message(call, [request], last ? frameFlag.endStream : 0);
     if (!last) return;
     if (wasSent) call.requestsEnded = true;
     else this.end(call);

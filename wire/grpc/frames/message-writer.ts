@@ -9,24 +9,22 @@ export abstract class MessageWriter<Stream extends SendingStream> extends FrameW
    * Returns true if it sent the message in one frame with these flags.
    * Otherwise the message is queued, and `sentAll` is called once it is sent.
    */
-  protected message(stream: Stream, message: Uint8Array, flags: number): boolean {
-    const total = message.length + prefixBytes;
+  protected message(stream: Stream, parts: readonly Uint8Array[], flags: number): boolean {
+    let length = 0;
+    for (const part of parts) length += part.length;
+    const total = length + prefixBytes;
     const hasRoom = this.windows.take(stream, total);
     if (hasRoom) {
       this.out.frameHeader(total, frameType.data, flags, stream.id);
-      this.out.messagePrefix(message.length);
-      this.out.append(message);
-      this.flushSoon();
-    } else this.queueMessage(stream, [message]);
-    return hasRoom;
-  }
-
-  protected queueMessage(stream: Stream, parts: readonly Uint8Array[]): void {
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const prefix = Buffer.alloc(prefixBytes);
-    prefix.writeUInt32BE(length, 1);
-    this.windows.queue(stream, prefix);
-    for (const part of parts) this.windows.queue(stream, part);
+      this.out.messagePrefix(length);
+      for (const part of parts) this.out.append(part);
+    } else {
+      const prefix = Buffer.alloc(prefixBytes);
+      prefix.writeUInt32BE(length, 1);
+      this.windows.queue(stream, prefix);
+      for (const part of parts) if (part.length > 0) this.windows.queue(stream, part);
+    }
     this.flushSoon();
+    return hasRoom;
   }
 }
