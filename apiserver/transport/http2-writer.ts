@@ -79,6 +79,8 @@ export class ResponseWriter extends FrameWriter<RequestStream> {
   }
 
   #done(stream: RequestStream): void {
+    // the HttpClient of JDK 17 ignores the reset, and reads no response until it has sent its whole body
+    if (!stream.halfClosed) this.giveWindow(stream.id, 2 ** 30);
     this.excuse(stream);
     this.windows.forget(stream);
     this.#onDone(stream);

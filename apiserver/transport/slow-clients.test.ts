@@ -6,6 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { TestCa } from '../../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { HttpServer } from './http-server.ts';
 import { http1Client, http2Client } from './testing/raw-calls.ts';
 
@@ -122,4 +123,22 @@ void t.test('if all incomplete bodies together exceed the limit, the largest los
     request.end();
     t.match(await answer, { code: 200 });
   }
+});
+
+void t.test('a client that ignores the reset of a refused request may send the rest of its body', async (t) => {
+  const ca = await TestCa.make();
+  const server = await startServer(ca, new Seen());
+  const socket = connectTls({ port: server.port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: ['h2'] });
+  t.teardown(() => {
+    socket.destroy();
+    return server.close(0);
+  });
+  const postOfUnknownLength = '\0\0\x06\x01\x04\0\0\0\x01\x83\x87\x84\x01\x01x';
+  const windowUpdate = '\0\0\x04\x08\0\0\0\0\x01\x40\0\0\0';
+  const reset = '\0\0\x04\x03\0\0\0\0\x01\0\0\0\0';
+  let answer = '';
+  socket.setEncoding('latin1').on('data', (text: string) => (answer += text));
+  socket.write(preface + postOfUnknownLength, 'latin1');
+  await eventually('the stream is reset', () => answer.includes(reset));
+  t.ok(answer.includes(windowUpdate + reset));
 });
