@@ -18,6 +18,8 @@ import { inRequestedVersion } from './stored-version.ts';
 /** The maximum number of lists that are cached as arrays. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
 
+type WithMetadata = Pick<KubeObject, 'metadata'>;
+
 interface KnownList {
   /**
    * The cache whose change count is in `changes`. Held weakly, so that it can be freed when its CRD changes.
@@ -72,12 +74,12 @@ export class InternalObjectStore implements ObjectStore {
     );
   }
 
-  /** Lists with a consistent read, so the result includes all acknowledged writes. */
-  async listNow(group: string, resource: string): Promise<readonly KubeObject[]> {
+  /** Lists with a consistent read, so the result includes all acknowledged writes. Metadata is parsed on access. */
+  async listNow(group: string, resource: string): Promise<readonly WithMetadata[]> {
     const entry = this.#entry(group, resource);
     const { prefix, reader } = this.#services().storageOf(entry);
     const query = { prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined };
-    return (await reader.list(query)).items.map((stored) => inRequestedVersion(entry, stored).object);
+    return (await reader.list(query)).items;
   }
 
   async get(
@@ -132,7 +134,7 @@ export class InternalObjectStore implements ObjectStore {
   }
 
   /** Deletes an object. Finalizers may keep it for a while. */
-  async remove(group: string, resource: string, object: KubeObject): Promise<void> {
+  async remove(group: string, resource: string, object: WithMetadata): Promise<void> {
     await deleteObject(this.#write(group, resource, object));
   }
 
@@ -152,7 +154,7 @@ export class InternalObjectStore implements ObjectStore {
     }
   }
 
-  #write(group: string, resource: string, { metadata }: KubeObject, subresource = ''): ObjectWrite {
+  #write(group: string, resource: string, { metadata }: WithMetadata, subresource = ''): ObjectWrite {
     const entry = this.#entry(group, resource);
     const services = { ...this.#services(), admission: noAdmission };
     return {
