@@ -44,8 +44,6 @@ const foundMax = 32;
 const freshnessTimeoutMs = 3_000;
 /** how long the first list request for a resource waits for the cache to be filled */
 const fillingTimeoutMs = 500;
-/** the maximum total size of objects that are matched against a selector without yielding to the event loop */
-const selectedAtOnceBytesMax = 4 * 1024 * 1024;
 
 const expiredContinue =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list without ' +
@@ -137,21 +135,9 @@ export class ListReader {
   #fromCache(query: ListQuery): ListResult | Promise<ListResult> {
     const unreadable = this.#cache.unreadable(query.prefix);
     if (unreadable !== undefined) throw unreadable;
-    if (query.selects !== undefined && this.#isSlowToFilter(query.prefix)) {
-      return this.#selectInSlices(query, query.selects);
-    }
-    const { items, rest } = query.selects === undefined ? this.#findOnce(query) : this.#find(query);
+    if (query.selects !== undefined) return this.#selectInSlices(query, query.selects);
+    const { items, rest } = this.#findOnce(query);
     return this.#page(query, items, this.#cache.revision, rest > 0, rest);
-  }
-
-  /** True if matching a selector against the objects below `prefix` may take longer than a slice. */
-  #isSlowToFilter(prefix: string): boolean {
-    let bytes = 0;
-    for (const { storedBytes } of this.#cache.range(prefix)) {
-      bytes += storedBytes;
-      if (bytes > selectedAtOnceBytesMax) return true;
-    }
-    return false;
   }
 
   /**
@@ -191,10 +177,9 @@ export class ListReader {
     return found;
   }
 
-  #find({ limit, prefix, selects }: ListQuery): Found {
+  #find({ limit, prefix }: ListQuery): Found {
     const items: CachedObject[] = [];
     for (const entry of this.#cache.range(prefix)) {
-      if (selects !== undefined && !selects(entry)) continue;
       // count the remaining objects without visiting them
       if (limit > 0 && items.length === limit) return { items, rest: this.#cache.count(prefix) - items.length };
       items.push(entry);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { OnePerTurn, SharedTurns, Slices } from './slices.ts';
+import { nextTurn, OnePerTurn, SharedTurns, Slices } from './slices.ts';
 
 void t.test('Slices yields to the event loop after each time slice', async (t) => {
   let nowMs = 0;
@@ -18,6 +18,25 @@ void t.test('Slices yields to the event loop after each time slice', async (t) =
     turnsAfter.push(turns);
   }
   t.strictSame(turnsAfter, [0, 1, 1, 2, 2, 3]);
+});
+
+void t.test('a hundred tasks get shorter slices, so that the event loop keeps turning', async (t) => {
+  let nowMs = 0;
+  let isDone = false;
+  const task = async (): Promise<void> => {
+    const slices = new Slices({ monotonicMs: () => nowMs, soon: (action) => void setImmediate(action) });
+    for (let step = 0; step < 1000; step++) {
+      if (isDone) return;
+      nowMs += 0.1;
+      if (slices.isOver) await slices.next();
+    }
+  };
+  const tasks = Array.from({ length: 100 }, task);
+  const firstTurnMs = nowMs;
+  await nextTurn();
+  isDone = true;
+  t.ok(firstTurnMs < 200 && nowMs > firstTurnMs && nowMs - firstTurnMs < 60, `${firstTurnMs} ms, then ${nowMs} ms`);
+  await Promise.all(tasks);
 });
 
 void t.test('OnePerTurn starts each task in its own event loop iteration', async (t) => {

@@ -9,13 +9,18 @@ export const nextTurn = (clock: Pick<Clock, 'soon'> = systemClock): Promise<void
 
 type SliceClock = Pick<Clock, 'monotonicMs' | 'soon'>;
 
+/** Many tasks get shorter slices, so that all of them together take about this long in one turn of the event loop. */
+const allSlicesMs = 40;
+let pausedTasks = 0;
+const nextSliceMs = (): number => Math.min(sliceMs, allSlicesMs / (pausedTasks + 1));
+
 export class Slices {
   readonly #clock: SliceClock;
   #endMs: number;
 
   constructor(clock: SliceClock = systemClock) {
     this.#clock = clock;
-    this.#endMs = clock.monotonicMs() + sliceMs;
+    this.#endMs = clock.monotonicMs() + nextSliceMs();
   }
 
   /** True if the slice has used up its time. The caller should then `await next()`. */
@@ -25,8 +30,10 @@ export class Slices {
 
   /** Resolves in the next turn of the event loop, with a new slice. */
   async next(): Promise<void> {
+    pausedTasks++;
     await nextTurn(this.#clock);
-    this.#endMs = this.#clock.monotonicMs() + sliceMs;
+    pausedTasks--;
+    this.#endMs = this.#clock.monotonicMs() + nextSliceMs();
   }
 }
 

@@ -144,14 +144,19 @@ async function sendProtobuf(
 ): Promise<void> {
   const gvk = gvkOfObject(list);
   const slices = new Slices();
-  const parts = [encodeMessage(list, gvk)];
+  // join the items of each slice, because each part costs a write
+  const parts: Buffer[] = [];
+  const encoded = [encodeMessage(list, gvk)];
   for (const item of items) {
     if (ctx.signal.aborted) return ctx.reply.cut();
     const shown = shownOf(item);
     const isLarge = form.as === 'object' && item.storedBytes >= largeBytes;
-    parts.push(isLarge ? await encodeLarge(JSON.stringify(shown), form, gvk) : encodeListItem(shown, gvk));
-    if (slices.isOver) await slices.next();
+    encoded.push(isLarge ? await encodeLarge(JSON.stringify(shown), form, gvk) : encodeListItem(shown, gvk));
+    if (!slices.isOver) continue;
+    parts.push(Buffer.concat(encoded.splice(0)));
+    await slices.next();
   }
+  if (encoded.length > 0) parts.push(Buffer.concat(encoded));
   ctx.reply.send(200, protobufMediaType, envelopeOf(parts, gvk));
 }
 

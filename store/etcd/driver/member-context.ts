@@ -1,6 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Random } from '../../../base/random.ts';
+import type { OnePerTurn } from '../../../base/time/slices.ts';
 import type { ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import type { Authorizer } from '../auth/authorizer.ts';
@@ -34,6 +35,8 @@ export interface MemberContext {
   readonly machine: StoreMachine;
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
+  /** long ranges take turns, so that many of them delay heartbeats no more than one does */
+  readonly rangeTurns: OnePerTurn;
   readonly lessor: Lessor;
   readonly hub: WatchHub;
   readonly membership: Membership;

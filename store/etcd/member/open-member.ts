@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { randomId64 } from '../../../base/random.ts';
+import { OnePerTurn } from '../../../base/time/slices.ts';
 import type { NodeStatus, RaftNode, RaftNodeOptions } from '../../../raft/runtime/types.ts';
 import type { Backend } from '../../backend/backend.ts';
 import { openAuthorizer } from '../auth/open-authorizer.ts';
@@ -328,6 +329,7 @@ class Member implements EtcdMember {
       machine: this.#machine,
       proposer: this.#proposer,
       barrier: new ReadBarrier(node, this.#requestTimeoutMs),
+      rangeTurns: new OnePerTurn(this.#clock),
       lessor: this.#lessor,
       hub: this.#hub,
       membership: this.#membership,

@@ -1,4 +1,3 @@
-import { nextTurn } from '../../../base/time/slices.ts';
 import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { sortOrder, sortTarget } from '../../mvcc/range.ts';
@@ -49,12 +48,12 @@ async function inSlices(
   const { count } = mvcc.range({ ...request, revision, countOnly: true });
   const parts = [codec.encodeParts({ kvs: first.kvs })];
   try {
-    await nextTurn(context.clock);
+    await context.rangeTurns.next();
     for (const { result, isLast } of others) {
       const { kvs, more } = result;
       parts.push(codec.encodeParts({ kvs }));
       if (isLast) parts.push(codec.encodeParts({ header, more, count }));
-      else await nextTurn(context.clock);
+      else await context.rangeTurns.next();
     }
     return new EncodedMessage(parts.flat());
   } catch (error) {
