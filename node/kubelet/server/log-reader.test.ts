@@ -97,3 +97,11 @@ void t.test('in the log of a deleted pod, each run begins on a new line', async 
   const answer = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   t.equal(await answer.text(), 'a\nb\nc');
 });
+
+void t.test('readLog joins the lines of one read into one piece', async (t) => {
+  const path = await fileWith(t, line(1, 'a').repeat(100));
+  const source = { path, clock: systemClock, signal: new AbortController().signal, isRunning: async () => false };
+  const pieces: string[] = [];
+  for await (const piece of readLog(source, all)) pieces.push(piece.toString());
+  t.strictSame(pieces, ['a\n'.repeat(100)]);
+});
