@@ -1,7 +1,6 @@
 import { constants, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { OutputListener, SupervisedProcess } from '../container/supervised-process.ts';
 import { followSizes, passInput } from './remote-command.ts';
@@ -13,17 +12,15 @@ const slowClientMs = 10_000;
 
 async function sendTo(stream: Duplex, chunk: Buffer, clock: Clock): Promise<void> {
   if (stream.destroyed || stream.write(chunk)) return;
-  const over = new AbortController();
-  const drained = new Promise<boolean>((resolve) => {
-    stream.once('drain', () => resolve(true));
-    stream.once('close', () => resolve(true));
+  await new Promise<void>((resolve) => {
+    const cancel = clock.after(slowClientMs, () => stream.destroy());
+    const done = (): void => {
+      cancel();
+      stream.off('drain', done).off('close', done);
+      resolve();
+    };
+    stream.on('drain', done).on('close', done);
   });
-  const tooLate = sleep(slowClientMs, clock, over.signal).then(
-    () => false,
-    () => true,
-  );
-  if (!(await Promise.race([drained, tooLate]))) stream.destroy();
-  over.abort();
 }
 
 export interface AttachOptions {

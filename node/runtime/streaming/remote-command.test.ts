@@ -2,7 +2,9 @@ import { once } from 'node:events';
 import { PassThrough, Readable, Writable } from 'node:stream';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import { nextTurn } from '../../../base/time/slices.ts';
+import type { OutputListener } from '../container/supervised-process.ts';
 import { joinAttach } from './attach.ts';
 import { endCommand, followSizes, joinExec } from './remote-command.ts';
 
@@ -95,4 +97,20 @@ void t.test('endCommand discards unread input', async (t) => {
   const stdin = new PassThrough();
   await endCommand({ error: new PassThrough(), stdin }, '');
   t.ok(stdin.destroyed);
+});
+
+void t.test('attach leaves no listeners on a slow client, and disconnects one that stops reading', async (t) => {
+  const clock = new TestClock();
+  const stdout = new PassThrough({ highWaterMark: 1 });
+  const listeners = new Set<OutputListener>();
+  const process = { listeners, ended: new Promise(() => {}) };
+  void joinAttach(process as never, { error: new PassThrough(), stdout }, { clock } as never);
+  const send = () => [...listeners][0]?.('stdout', Buffer.from('text'));
+  for (let i = 0; i < 5; i++) await Promise.all([send(), stdout.read()]);
+  clock.advance(10_000);
+  t.strictSame([stdout.listenerCount('close'), stdout.destroyed], [0, false]);
+  const blocked = send();
+  clock.advance(10_000);
+  await blocked;
+  t.ok(stdout.destroyed);
 });
