@@ -370,7 +370,7 @@ export class ClusterRecord {
       this.#beginMs = oldest.atMs;
       this.#unlink(oldest);
     }
-    if (this.#dropped < 1024 || this.#dropped * 2 < this.#changes.length) return;
+    if (this.#dropped * 2 <= this.#changes.length) return;
     this.#changes = this.#changes.slice(this.#dropped);
     this.#dropped = 0;
   }
