@@ -7,6 +7,7 @@ import { sleep } from '../base/clock.ts';
 import { parseJsonLines } from './json-lines.ts';
 import { createKubeClient } from './kube-client.ts';
 import { parseKubeconfig } from './kubeconfig.ts';
+import { pageBytesMax } from './page-sizer.ts';
 import { configMaps } from './resources.ts';
 import { FakeApiServer } from './testing/fake-api-server.ts';
 import { ApiError } from './types.ts';
@@ -200,4 +201,35 @@ void t.test('a scoped client aborts its requests when its signal fires', async (
   await test.rejects(scoped.request('GET', '/version'), /term over/);
   await client.close();
   silent.close();
+});
+
+void t.test('with smallPages, pages shrink for large objects, grow again, and lose nothing', async (test) => {
+  const { server, client } = await fake(test);
+  const names = Array.from({ length: 400 }, (_, i) => `m${1000 + i}`);
+  for (const [i, name] of names.entries()) {
+    const map = { metadata: { name }, data: { x: 'x'.repeat(i >= 110 && i < 130 ? 500_000 : 1) } };
+    server.store.create(configMaps, 'n', map);
+  }
+  const resource = client.resource(configMaps, { smallPages: true });
+  const pages: unknown[][] = [];
+  let token: string | undefined;
+  do {
+    const { items, metadata } = await resource.list({ limit: 100, continue: token });
+    test.ok(JSON.stringify(items).length <= pageBytesMax);
+    pages.push(items.map((item) => item.metadata?.name));
+    token = metadata.continue;
+  } while (token);
+  test.strictSame(pages.flat(), names);
+  test.equal(pages.at(-2)?.length, 100);
+});
+
+void t.test('deleteCollection asks only for the metadata of the deleted objects', async (test) => {
+  const server = createServer((request, response) => {
+    test.match(request.headers.accept, /^application\/json;as=PartialObjectMetadataList;/);
+    response.end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const client = createKubeClient({ servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] });
+  test.teardown(() => client.close().then(() => server.close()));
+  await client.resource(configMaps).deleteCollection({ namespace: 'n' });
 });

@@ -6,6 +6,7 @@ import { omitsManagedFields } from '../api/meta/own-query.ts';
 import type { Status } from '../api/types/meta-v1.ts';
 import { messageOf } from './api-errors.ts';
 import { parseJsonLines } from './json-lines.ts';
+import { PageSizer } from './page-sizer.ts';
 import { apiVersionOf, resourcePath } from './resources.ts';
 import { Transport } from './transport.ts';
 import { ApiError } from './types.ts';
@@ -82,6 +83,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   readonly ref: ResourceRef;
   readonly #transport: Transport;
   readonly #accept: { object?: string; list?: string };
+  readonly #pageSizer: PageSizer | undefined;
   readonly #scope: AbortSignal | undefined;
   readonly #pinnedVersion: () => number;
 
@@ -96,6 +98,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     this.#scope = scope;
     this.#transport = transport;
     this.ref = ref;
+    this.#pageSizer = options.smallPages ? new PageSizer() : undefined;
     this.#accept = options.metadataOnly ? metadataAccept : options.asTable ? tableAccept : {};
   }
 
@@ -109,9 +112,15 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     })) as T;
   }
 
-  async list(options: ListOptions = {}): Promise<KubeList<T>> {
+  list(options: ListOptions = {}): Promise<KubeList<T>> {
+    if (!this.#pageSizer || !options.limit) return this.#list(options);
+    return this.#pageSizer.read(options.limit, (limit, onProgress) => this.#list({ ...options, limit }, onProgress));
+  }
+
+  async #list(options: ListOptions, onProgress?: (bytes: number) => void): Promise<KubeList<T>> {
     const path = this.#path(options.namespace) + queryOf(options);
-    const request = { method: 'GET', path, accept: this.#accept.list, signals: [this.#scope, options.signal] };
+    const signals = [this.#scope, options.signal];
+    const request = { method: 'GET', path, accept: this.#accept.list, signals, onProgress };
     const list = (await this.#transport.request(request)) as KubeList<T>;
     list.items ??= [];
     return list;
@@ -150,7 +159,9 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async deleteCollection(options: ListOptions, deleteOptions?: DeleteOptions): Promise<void> {
-    await this.#send('DELETE', this.#path(options.namespace) + queryOf(options), deleteBody(deleteOptions));
+    const path = this.#path(options.namespace) + queryOf(options);
+    // the response lists all deleted objects, so ask for their metadata only
+    await this.#send('DELETE', path, deleteBody(deleteOptions), metadataAccept.list);
   }
 
   async *watch(options: WatchOptions): AsyncGenerator<WatchEvent<T>, void, void> {
@@ -178,12 +189,13 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     return this.#transport.trackSeenVersion(seen);
   }
 
-  #send(method: string, path: string, body: unknown): Promise<unknown> {
+  #send(method: string, path: string, body: unknown, accept?: string): Promise<unknown> {
     const text = body === undefined ? undefined : goJson(body);
     return this.#transport.request({
       method,
       path,
       body: text,
+      accept,
       signals: [this.#scope],
       pinnedVersion: this.#pinnedVersion(),
     });

@@ -36,6 +36,8 @@ export interface TransportRequest {
   readonly signals?: readonly (AbortSignal | undefined)[];
   /** a write reports this resource version if the informers have seen a newer one */
   readonly pinnedVersion?: number;
+  /** called with the size of the response so far. It may throw an ApiError to abandon the request */
+  readonly onProgress?: (bytes: number) => void;
 }
 
 /** The body of a watch response. Iterating over it throws if the connection breaks or the request is aborted. */
@@ -175,7 +177,7 @@ export class Transport {
         finish = sent.finish;
         if (this.#onWarning && request.method !== 'GET')
           for (const text of warningsOf(sent.answer)) this.#onWarning(text);
-        const body = parseBody(sent.answer, await readBody(sent), this.parserFor(request.path));
+        const body = parseBody(sent.answer, await readBody(sent, request.onProgress), this.parserFor(request.path));
         return { code: sent.answer.statusCode, body, retryAfterMs: retryAfterOf(sent.answer) };
       } catch (error) {
         if (signal.aborted || this.#closed || attemptsLeft <= 1 || error instanceof ApiError) throw error;
@@ -289,12 +291,13 @@ interface Sent {
 
 const isAborted = (request: TransportRequest): boolean => request.signals?.some((signal) => signal?.aborted) ?? false;
 
-async function readBody({ answer, server }: Sent): Promise<Buffer> {
+async function readBody({ answer, server }: Sent, onProgress?: (bytes: number) => void): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of answer.body) {
     server.heard();
     bytes += chunk.length;
+    onProgress?.(bytes);
     if (bytes > responseBytesMax) throw new Error(`the response exceeds the limit of ${responseBytesMax} bytes`);
     chunks.push(chunk);
   }

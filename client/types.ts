@@ -111,6 +111,8 @@ export interface ResourceClient<T extends KubeObject> {
 export interface ResourceOptions {
   /** get, list and watch request PartialObjectMetadata. Servers without support return whole objects */
   metadataOnly?: boolean;
+  /** a list with a `limit` returns fewer objects per page if they are large */
+  smallPages?: boolean;
   /**
    * get, list and watch request a Table, with the columns of `kubectl get`.
    * Servers without support return whole objects

@@ -35,7 +35,7 @@ async function readKind(
   record: ClusterRecord,
 ): Promise<void> {
   const id = kindId(ref.resource, ref.group);
-  const resource = client.resource<AnyObject>(ref, { metadataOnly: metadataOnlyKinds.has(id) });
+  const resource = client.resource<AnyObject>(ref, { metadataOnly: metadataOnlyKinds.has(id), smallPages: true });
   let token: string | undefined;
   do {
     const { items, metadata } = await resource.list({

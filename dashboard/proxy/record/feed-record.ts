@@ -249,7 +249,7 @@ export class RecordFeed implements FeedState {
     };
     const follow = async (namespace: string): Promise<void> =>
       followList(
-        this.#api.client.resource(await this.#api.ref(kind.id)),
+        this.#api.client.resource(await this.#api.ref(kind.id), { smallPages: true }),
         { namespace, ...selectorOf(kind.id) },
         follower,
         signal,

@@ -1,5 +1,6 @@
 import { systemClock } from '../../../base/clock.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
+import { PageSizer } from '../../../client/page-sizer.ts';
 import type { Transport } from '../../../client/transport.ts';
 import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
@@ -86,22 +87,23 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
   }
 }
 
-/** Reads the objects with these uids as they were at resource version `from`. */
-async function firstVersions(request: PastRequest, wanted: Set<string>): Promise<AnyObject[]> {
+/** Yields the objects with these uids as they were at resource version `from`, page by page. */
+async function* firstVersions(request: PastRequest, wanted: Set<string>): AsyncGenerator<AnyObject[]> {
   const { transport, path, from, signal, pause } = request;
-  const found: AnyObject[] = [];
+  const sizer = new PageSizer();
   let next = `&resourceVersion=${from}&resourceVersionMatch=Exact`;
   while (wanted.size > 0 && next !== '') {
-    const page = { method: 'GET', path: `${path}?limit=${pageItems}${next}`, signals: [signal] };
-    const { items = [], metadata } = (await transport.request(page)) as {
+    const page = await sizer.read(pageItems, (limit, onProgress) =>
+      transport.request({ method: 'GET', path: `${path}?limit=${limit}${next}`, signals: [signal], onProgress }),
+    );
+    const { items = [], metadata } = page as {
       readonly items?: readonly AnyObject[];
       readonly metadata?: { readonly continue?: string };
     };
-    found.push(...items.filter((item) => wanted.delete(item.metadata?.uid ?? '')));
+    yield items.filter((item) => wanted.delete(item.metadata?.uid ?? ''));
     next = metadata?.continue ? `&continue=${encodeURIComponent(metadata.continue)}` : '';
     await pause();
   }
-  return found;
 }
 
 /** Reads how the objects of a kind changed before the dashboard first listed them, as far back as the history goes. */
@@ -133,7 +135,7 @@ async function readFrom(request: PastRequest): Promise<ClusterRecord> {
     await pause();
   }
   if (count === 0) return past;
-  past.putListed(kind, (await firstVersions(request, changed)).map(typed));
+  for await (const objects of firstVersions(request, changed)) past.putListed(kind, objects.map(typed));
   let atMs = systemClock.nowMs() - historyMsMax;
   for await (const { type, object } of eventsOf(request)) {
     atMs = Math.max(atMs, changedMs(object));
