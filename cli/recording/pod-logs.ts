@@ -8,6 +8,8 @@ import type { RecordedFile } from './recording-file.ts';
 /** Limits on a recording's container logs. Unready pods get priority, and succeeded ones come last. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
+/** With its timestamp, a line has at least 32 bytes, so more lines than this never fit. */
+const tailLines = String(containerBytesMax / 32);
 const concurrency = 8;
 /** The timeout for reading a log, because a node that is gone never responds. */
 const timeoutMs = 5_000;
@@ -30,7 +32,7 @@ export function logsOf({ metadata, status }: Pod): WantedLog[] {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   return containers.filter(hasRun).flatMap(({ name: container, lastState }) =>
     (lastState?.terminated === undefined ? [false] : [false, true]).map((isPrevious) => {
-      const query = new URLSearchParams({ container, timestamps: 'true', previous: String(isPrevious) });
+      const query = new URLSearchParams({ container, timestamps: 'true', previous: String(isPrevious), tailLines });
       return {
         path: logPath(namespace, name, container, isPrevious),
         url: `${resourcePath(pods, namespace, name, 'log')}?${query.toString()}`,

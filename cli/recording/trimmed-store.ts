@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { inBatches } from '../../base/in-batches.ts';
 import { latin1Of } from '../../base/text/latin1.ts';
 import { open } from 'node:fs/promises';
 import type { KeyValue } from '../../wire/proto/etcd-types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bucketName, decodeRevision, encodeRevision, metaName } from '../../store/etcd/backup/backup-schema.ts';
+import { inBatches } from '../../store/etcd/backup/in-batches.ts';
 import { etcd } from '../../store/etcd/state-machine/command.ts';
 import { planBolt, writeBolt } from '../../store/bolt/bolt-writer.ts';
 import type { BoltBucket } from '../../store/bolt/bolt-writer.ts';
@@ -44,7 +44,6 @@ export interface StoreCut {
 }
 
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
-const batchEntries = 1000;
 
 const keyText = ({ key }: KeyValue): string => latin1Of(key);
 const revisionOf = (key: Uint8Array): string => Buffer.from(key).toString('hex');
@@ -107,7 +106,7 @@ export async function writeTrimmed(backup: BackupFile, file: string, cut: StoreC
   };
   const buckets = Object.values(bucketName).map((name): BoltBucket => ({
     name,
-    entries: () => inBatches(contentOf(name), batchEntries),
+    entries: () => inBatches(contentOf(name)),
   }));
   const hash = createHash('sha256');
   const handle = await open(file, 'w', 0o600);

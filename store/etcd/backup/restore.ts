@@ -1,4 +1,3 @@
-import { inBatches } from '../../../base/in-batches.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -30,6 +29,7 @@ import {
   recordKey,
 } from '../state-machine/records.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
+import { inBatches } from './in-batches.ts';
 
 export interface RestoreOptions {
   readonly file: string;
@@ -66,7 +66,6 @@ export interface Restored {
 const firstIndex = 1;
 /** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
-const batchEntries = 1000;
 const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
 
 class Counts {
@@ -150,7 +149,7 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
   }
   const backend = await LevelBackend.open(join(directory, 'store'));
   try {
-    await backend.replace(inBatches(entries(), batchEntries));
+    await backend.replace(inBatches(entries()));
     if (logChanges.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, logChanges));
     if (fromLog > 0) sha256 = hashWith(sha256, logChanges);
     const identity = restoredIdentity(bootstrap, sha256, options.salt);
