@@ -45,7 +45,9 @@ const componentLogs = ({ logDir }: Layout): RecordedFile[] =>
 async function saveStore(layout: Layout, folder: string): Promise<string> {
   const whole = join(folder, 'whole.db');
   const trimmed = join(folder, 'store.db');
-  await saveSnapshot({ address: storeAddress({}, layout.dataDir), file: whole, signal: new AbortController().signal });
+  const options = { address: storeAddress({}, layout.dataDir), file: whole, signal: new AbortController().signal };
+  // a replica that is cut off lacks the newest writes, so use such a replica only if the store has no leader
+  await saveSnapshot({ ...options, upToDate: true }).catch(() => saveSnapshot(options));
   const backup = await BackupFile.open(whole);
   try {
     await writeTrimmed(backup, trimmed, { historyBytesMax });
