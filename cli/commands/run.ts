@@ -14,6 +14,9 @@ import { manifestFilesAt } from '../../library/read-manifests.ts';
 import { recordCluster } from '../recording/record-cluster.ts';
 import { commandName } from './greeting.ts';
 import { runCommand } from './run-command.ts';
+import { linkedAbort, unlessAborted } from '../../base/abort.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 
 export interface RunOptions {
   readonly replicas?: number;
@@ -27,6 +30,8 @@ export interface RunOptions {
 
 /** Long enough for a busy machine. */
 const nodeTimeoutMs = 180_000;
+/** The command may have left the cluster without a majority, so that its API does not answer. */
+const problemsTimeoutMs = 30_000;
 
 /** Returns the default recording path. Each user has one such file, and the next failed run overwrites it. */
 function defaultFile(): string {
@@ -55,11 +60,11 @@ async function keepFailure(
 }
 
 /** Prints what `kuorum why` would show. The user cannot run it later, because `run` deletes the cluster. */
-async function showProblems(kubeconfig: string): Promise<void> {
+async function showProblems(kubeconfig: string, interrupted: AbortSignal): Promise<void> {
   const client = createKubeClient(loadUsersCluster([kubeconfig]).config);
-  const text = await readCluster(client, 'default')
-    .then((reading) => problemsText(client, reading, { namespace: '' }))
-    .catch(() => '');
+  const problems = readCluster(client, 'default').then((reading) => problemsText(client, reading, { namespace: '' }));
+  const { signal } = linkedAbort([interrupted, timeoutSignal(problemsTimeoutMs)]).controller;
+  const text = await unlessAborted(problems, signal).catch(() => '');
   await client.close();
   if (text !== '') process.stderr.write(`kuorum: problems in the cluster:\n${text}\n`);
 }
@@ -82,8 +87,9 @@ export async function run(command: readonly string[], options: RunOptions): Prom
       await cluster.waitFor(`node/${node.name}`, 'Ready', { timeoutMs: nodeTimeoutMs });
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
     if (code === 0 || isInterrupted) return code;
-    await showProblems(cluster.kubeconfig);
-    await keepFailure(cluster.dataDir, command, code, record);
+    const interrupted = abortOnEndSignals();
+    await showProblems(cluster.kubeconfig, interrupted);
+    if (!interrupted.aborted) await keepFailure(cluster.dataDir, command, code, record);
     return code;
   } finally {
     await cluster.stop();

@@ -4,6 +4,7 @@ import { timeoutSignal } from '../../base/time/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
+import { unlessAborted } from '../../base/abort.ts';
 
 /** Limits on a recording's container logs. Unready pods get priority, and succeeded ones come last. */
 const podsMax = 200;
@@ -13,6 +14,8 @@ const tailLines = String(containerBytesMax / 32);
 const concurrency = 8;
 /** The timeout for reading a log, because a node that is gone never responds. */
 const timeoutMs = 5_000;
+/** The timeout for listing the pods, because an API server without a store makes requests wait. */
+const listTimeoutMs = 20_000;
 
 interface WantedLog {
   readonly path: string;
@@ -60,7 +63,7 @@ export function lastPart(text: Buffer, bytesMax: number): Buffer {
 
 /** Reads the tails of all containers' logs. Those that cannot be read are left out. */
 export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
-  const { items } = await client.resource(pods).list();
+  const { items } = await unlessAborted(client.resource(pods).list(), timeoutSignal(listTimeoutMs));
   const wanted = wantedLogs(items);
   const files: RecordedFile[] = [];
   const readNext = async (): Promise<void> => {
