@@ -19,6 +19,7 @@ export { deleteLeftoverFolders } from './state/folders/left-files.ts';
 export { mergeKubeconfig, mergedText, removeMerged } from './state/kubeconfig/merged-contexts.ts';
 export { notifyReady, takeNotifySocket } from './processes/lifecycle/notify-systemd.ts';
 export { exportSettingsOf } from './components/log-export/export-settings.ts';
+export { isSingleProcess, refuseSingleProcess, singleProcessText } from './processes/lifecycle/single-process.ts';
 export { exportVariablesIn } from './processes/export-variables.ts';
 export { keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';

@@ -34,6 +34,7 @@ import { startOne } from './plan/start/start-one.ts';
 import { clusterStatus, findLeader } from './members/status/cluster-status.ts';
 import type { ClusterStatus } from './members/status/cluster-status.ts';
 import { refuseRoot } from './state/folders/cluster-owner.ts';
+import { refuseSingleProcess } from './processes/lifecycle/single-process.ts';
 
 const quiet = (): void => {};
 
@@ -61,6 +62,7 @@ export class Cluster {
   static async plan(wanted: Wanted, say: ReportProgress = quiet): Promise<Plan> {
     refuseRoot(wanted.config.dataDir);
     const existing = findState(wanted.config.dataDir);
+    if (existing) refuseSingleProcess(existing);
     const machines = existing?.config.machines;
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
     const layout = layoutDuring(wanted.config, existing?.replicas.length);

@@ -4,30 +4,7 @@ import { findingText } from '../../base/system/finding.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
-import {
-  Cluster,
-  beginStart,
-  checkRunFiles,
-  endStart,
-  hasWholeKubeconfig,
-  healReplicas,
-  healingText,
-  healingsOf,
-  isInFleet,
-  isRejoining,
-  keptExportVariables,
-  knownComponent,
-  requireLocalComponent,
-  mergeKubeconfig,
-  mergedText,
-  missingMajority,
-  noteStarted,
-  ownComponents,
-  renewLinks,
-  replicasToHeal,
-  withClusterLock,
-  writeKubeconfig,
-} from '../../cluster/cluster.ts';
+import { Cluster, beginStart, checkRunFiles, endStart, hasWholeKubeconfig, healReplicas, healingText, healingsOf, isInFleet, isRejoining, keptExportVariables, knownComponent, requireLocalComponent, mergeKubeconfig, mergedText, missingMajority, noteStarted, ownComponents, renewLinks, replicasToHeal, withClusterLock, writeKubeconfig, isSingleProcess, refuseSingleProcess, singleProcessText } from '../../cluster/cluster.ts';
 import {
   DamagedStateError,
   loadState,
@@ -43,6 +20,7 @@ import { keptVariablesLines } from './greeting.ts';
 
 /** Resolves a component's name: `leader` means the current leader's replica, and `2` means replica-2. */
 async function componentNamed(cluster: Cluster, target: string): Promise<string> {
+  refuseSingleProcess(cluster.layout);
   if (target === 'leader') {
     const leader = await cluster.leader();
     if (leader === undefined) throw new UserError('the cluster has no leader at the moment; see `kuorum status`');
@@ -156,6 +134,10 @@ export async function status(dataDir: string, output: string | undefined): Promi
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
   reportLongWaits();
   const cluster = Cluster.open(dataDir);
+  if (isSingleProcess(cluster.layout)) {
+    if (output === undefined) return print(singleProcessText);
+    notice(singleProcessText);
+  }
   const current = await cluster.status();
   print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
   for (const finding of checkRunFiles(cluster.layout)) notice(findingText(finding));

@@ -13,6 +13,7 @@ import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
 import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
 import { listenToKeys } from '../dashboard/terminal-keys.ts';
 import { openBrowser } from '../dashboard/open-browser.ts';
+import { isSingleProcess } from '../../cluster/cluster.ts';
 
 export interface DashboardFlags extends ClusterPlace {
   readonly kubeconfig?: string;
@@ -64,7 +65,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
   // the kubeconfig may point to a different cluster than the one that belongs to the project folder
-  const isOwn = own !== undefined && config.servers[0] === own.balancerUrl;
+  const isOwn = own !== undefined && config.servers[0] === own.balancerUrl && !isSingleProcess(own);
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)
     throw new UserError('--teach needs a cluster that `kuorum up` runs on this machine');

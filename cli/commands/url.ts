@@ -6,7 +6,7 @@ import { endpointSlices, ingresses, services } from '../../client/resources.ts';
 import { keyOf } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { hasWholeKubeconfig, missingMajority, writeKubeconfig } from '../../cluster/cluster.ts';
+import { hasWholeKubeconfig, missingMajority, writeKubeconfig, refuseSingleProcess } from '../../cluster/cluster.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
 import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
 import { loadState } from '../../cluster/files.ts';
@@ -73,6 +73,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
 /** Prints a Service's addresses on this machine, one on each line, so that `curl "$(kuorum url hello)"` works. */
 export async function url(dataDir: string, service: string, namespace: string): Promise<void> {
   const layout = loadState(dataDir);
+  refuseSingleProcess(layout);
   const { state } = stateOf(layout, 'front');
   if (state !== 'running') {
     throw new UserError(

@@ -6,15 +6,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import {
-  Cluster,
-  awaitedMachines,
-  awaitedText,
-  missingMajority,
-  ownComponents,
-  stalledLoops,
-  stateOf,
-} from '../../cluster/cluster.ts';
+import { Cluster, awaitedMachines, awaitedText, missingMajority, ownComponents, stalledLoops, stateOf, isSingleProcess } from '../../cluster/cluster.ts';
 import { routerName } from '../../cluster/files.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
@@ -103,7 +95,7 @@ async function ownProblems(
   server: string | undefined,
 ): Promise<Pick<Scope, 'more' | 'halted' | 'stalled'>> {
   const own = folderCluster(flags);
-  if (own === undefined || own.balancerUrl !== server) return {};
+  if (own === undefined || own.balancerUrl !== server || isSingleProcess(own)) return {};
   const awaited = awaitedMachines(own);
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
   const balancer = stateOf(own, 'front').state;

@@ -7,6 +7,7 @@ import { ensureFirstObjects } from '../plan/objects/first-objects.ts';
 import { startNode } from './node.ts';
 import { startReplica } from './replica.ts';
 import type { ReplicaOptions } from './replica.ts';
+import { noteSingleProcess } from '../processes/lifecycle/single-process.ts';
 
 /** True if one process can run the whole cluster: a single replica, and nodes with simulated pods. */
 export const fitsOneProcess = ({ config, replicas, fleet }: Layout): boolean =>
@@ -42,6 +43,7 @@ export async function runWholeCluster(
   const layout = withoutBalancer(several);
   await ensurePki(layout, false);
   writeKubeconfig(layout, false);
+  noteSingleProcess(layout);
   const [replica] = layout.replicas;
   const beforeControllers = (): Promise<void> => makeFirstObjects(layout, log);
   const { parts } = await startReplica(layout, replica!, log, { ...options, isDurable: false, beforeControllers });

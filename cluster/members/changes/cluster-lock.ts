@@ -9,6 +9,7 @@ import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 import { refuseRoot } from '../../state/folders/cluster-owner.ts';
+import { refuseSingleProcess } from '../../processes/lifecycle/single-process.ts';
 
 /** How long to wait for the lock. Long enough for another command to stop a component, and usually to start one. */
 const timeoutMs = 20_000;
@@ -73,8 +74,9 @@ export async function changeCluster<T>(
   change: (layout: Layout) => Promise<T>,
   say: ReportProgress,
 ): Promise<T> {
-  loadState(dataDir); // throws if there is no cluster. Check first, because locking would create the folder
+  const layout = loadState(dataDir); // throws if there is no cluster. Check first: locking would create the folder
   refuseRoot(dataDir);
+  refuseSingleProcess(layout);
   return withClusterLock(dataDir, async () => {
     await finishWork(loadState(dataDir), say);
     return change(loadState(dataDir));
