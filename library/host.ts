@@ -46,6 +46,8 @@ const leaderWithinMs = 30_000;
 const pollMs = 20;
 /** Each `apply` opens its own connection. Hundreds of TLS handshakes at once would time out on a busy machine. */
 const applying = pLimit(8);
+/** A restore writes its differences from the current state, so overlapping restores would mix their snapshots. */
+const restoring = pLimit(1);
 /** One `advanceClock` call may add at most 1000 years, because RFC 3339 years have only four digits. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
@@ -169,7 +171,7 @@ class HostedCluster implements HostCalls {
 
   async restoreSnapshot(id: number): Promise<void> {
     const content = this.#contentOf(id);
-    await this.#snapshots.restore(content).catch((cause: unknown) => {
+    await restoring(() => this.#snapshots.restore(content)).catch((cause: unknown) => {
       throw new UserError(
         'restore() did not finish, so the cluster may be partly restored. Call restore() again to finish it, once ' +
           `the cluster has a leader. The cause: ${machineErrorText(cause) ?? messageOf(cause)}`,
