@@ -1,6 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { parseClusterConfig, saveState } from '../cluster/files.ts';
 import { kuorum } from '../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -34,4 +35,13 @@ void t.test('no output flag of chaos, shake or run overwrites an input', async (
     t.match(stderr, /is an input of this command/, args.join(' '));
   }
   t.strictSame([readFileSync(at('s.yaml'), 'utf8'), readFileSync(step, 'utf8')], [scenario, manifest]);
+});
+
+void t.test('a run that ends early leaves no result of an earlier run', async (t) => {
+  const dir = t.testdir({ 'old.xml': 'passed' });
+  const junit = join(dir, 'old.xml');
+  saveState({ ...parseClusterConfig('', 'c'), dataDir: dir }); // chaos refuses a stopped cluster
+  const { code } = await kuorum(['chaos', '--data-dir', dir, '--junit', junit, '--', 'true']);
+  t.equal(code, 2);
+  t.notOk(existsSync(junit));
 });

@@ -29,6 +29,7 @@ import { refuseFlags, scenarioNameOf, settingsOf } from './chaos-options.ts';
 import type { ChaosFlags, ChaosSettings } from './chaos-options.ts';
 import { couldNotRun, refuse } from './fault-flags.ts';
 import { commandName } from './greeting.ts';
+import { removeOldResult } from '../remove-old-result.ts';
 
 const exitCodes = { passed: 0, failed: 1, incomplete: couldNotRun, interrupted: couldNotRun } as const;
 const colors = { fault: pc.yellow, workload: pc.cyan, command: String };
@@ -87,6 +88,7 @@ function prepareOutputs(
     for (const name of reportFiles) checkWritableFile(join(dir, name), inputs);
     removeReport(dir);
   }
+  if (junit !== undefined) removeOldResult(junit);
   for (const folder of [dir, junit && dirname(junit)]) if (folder) makeFolderSync(folder);
 }
 

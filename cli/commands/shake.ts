@@ -21,6 +21,7 @@ import { colors as pc } from '../colors.ts';
 import { couldNotRun, timeOf, wholeNumber } from './fault-flags.ts';
 import { commandName } from './greeting.ts';
 import { ProgressLine } from '../progress-line.ts';
+import { removeOldResult } from '../remove-old-result.ts';
 
 export interface ShakeFlags {
   readonly steps: string;
@@ -122,6 +123,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   const inputs = [...stepFilesIn(flags.steps), flags.ignore ?? '', ...command];
   for (const file of [junit, json].filter((each) => each !== undefined)) {
     checkWritableFile(file, inputs);
+    removeOldResult(file);
     makeFolderSync(dirname(file));
   }
   const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
