@@ -26,7 +26,7 @@ export { callMember, refuseWorker } from './members/call-member.ts';
 export { damageIn, healingText, healingsOf, isRejoining } from './members/damage.ts';
 export { damageOf, everStarted, lostReplicas, noteStarted } from './members/lost-replicas.ts';
 export { missingMajority } from './members/majority.ts';
-export { replicaRoles, votersOf } from './members/replica-roles.ts';
+export { refuseRemovedReplica, replicaRoles, votersOf } from './members/replica-roles.ts';
 export { keepCopy } from './members/set-aside.ts';
 export { StoreAdmin, hexId, memberOf } from './members/store-admin.ts';
 export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';

@@ -3,14 +3,7 @@ import { join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import {
-  Cluster,
-  PeerNetwork,
-  changeCluster,
-  healReplicas,
-  onReservedPorts,
-  withChoices,
-} from '../../cluster/cluster.ts';
+import { Cluster, PeerNetwork, changeCluster, healReplicas, onReservedPorts, withChoices, refuseRemovedReplica } from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
@@ -118,6 +111,7 @@ export class ChaosCluster {
       (name) => cluster.stateOf(name).state !== 'running' || cluster.isCutOff(name),
     );
     if (unhealthy.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
+    for (const name of unhealthy) refuseRemovedReplica(cluster.layout, name);
     const flag = `--data-dir ${shellQuote(dataDir)}`;
     throw new UserError(
       `faults need a healthy cluster, but these are down, paused or cut off: ${unhealthy.join(', ')}\n` +

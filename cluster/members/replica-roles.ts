@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { isVoting, otherMachines, ownMachine, readStateFile } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { UserError } from '../../base/user-error.ts';
 
 /**
  * The special roles of replicas, in <data-dir>/membership.json. `removed`: the replica has left the cluster and never
@@ -18,6 +19,11 @@ export const removedReason = 'removed with `kuorum member remove`';
 const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
 
 export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};
+
+export function refuseRemovedReplica(layout: Layout, name: string): void {
+  if (replicaRoles(layout)[name] !== 'removed') return;
+  throw new UserError(`${name} was removed from the cluster. Add it again with \`kuorum member add ${name}\``);
+}
 
 /**
  * True if this machine's replica stays a learner for now. The link (the process that connects the machines) promotes it

@@ -4,7 +4,7 @@ import { longWaits } from '../../../base/time/long-wait.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { checkMajorityLeft, lossText, lostReplicas } from '../../members/lost-replicas.ts';
 import { missingMajority } from '../../members/majority.ts';
-import { replicaRoles, votersOf } from '../../members/replica-roles.ts';
+import { replicaRoles, votersOf, refuseRemovedReplica } from '../../members/replica-roles.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { nodeCheck } from './readiness.ts';
 import { dueCertificates, ensurePki } from '../../state/pki/cluster-pki.ts';
@@ -95,11 +95,7 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
     );
     throw new UserError(lossText(layout, own));
   }
-  if (replicaRoles(layout)[component] === 'removed') {
-    throw new UserError(
-      `${component} was removed from the cluster. Add it again with \`kuorum member add ${component}\``,
-    );
-  }
+  refuseRemovedReplica(layout, component);
   if (replicaRoles(layout)[component] === 'leaves') {
     throw new UserError(`the removal of ${component} was interrupted. Run \`kuorum up\``);
   }
