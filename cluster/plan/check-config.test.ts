@@ -1,8 +1,11 @@
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { checkConfig } from './check-config.ts';
+import { noteStart } from '../processes/processes.ts';
+import { keepKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 
 void t.test('checkConfig names the fields of nodes.kubeletConfig that have no effect', async (t) => {
   const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
@@ -24,4 +27,21 @@ void t.test('checkConfig refuses a podCidr that the controllers cannot divide am
       { message: /^network\.podCidr: nodes cannot get ranges/ },
     );
   }
+});
+
+void t.test('checkConfig reports an edit of the kubeletConfig file until the node restarts', async (t) => {
+  const dataDir = t.testdir({ 'k.yaml': 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n' });
+  const file = join(dataDir, 'k.yaml');
+  const layout = layoutOf({ ...parseClusterConfig(`nodes: { kubeletConfig: '${file}' }`, 'c'), dataDir });
+  const node = layout.nodes[0]!;
+  for (const folder of [layout.runDir, node.dir]) mkdirSync(folder, { recursive: true });
+  keepKubeletConfiguration(layout, node);
+  noteStart(layout, node.name, process.pid, 0);
+  appendFileSync(file, 'maxPods: 5\n');
+  const said: string[] = [];
+  await checkConfig(layout, layout, (line) => void said.push(line));
+  t.match(said.pop(), /k\.yaml has changed/);
+  keepKubeletConfiguration(layout, node);
+  await checkConfig(layout, layout, (line) => void said.push(line));
+  t.strictSame(said, []);
 });

@@ -87,6 +87,11 @@ export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): v
   else writeWholeSync(copyIn(node), JSON.stringify(document));
 }
 
+/** True if the node started with another KubeletConfiguration than it would get now. */
+export const hasOldConfiguration = (config: ClusterConfig, node: NodePlace): boolean =>
+  existsSync(copyIn(node)) &&
+  readFileSync(copyIn(node), 'utf8') !== JSON.stringify(readKubeletConfiguration(config)?.document);
+
 /** Returns the settings that the node started with. */
 export const kubeletConfigurationOf = (node: NodePlace): KubeletSettings =>
   existsSync(copyIn(node))
