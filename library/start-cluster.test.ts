@@ -19,3 +19,7 @@ void t.test('stop({ keep: true }) resolves after the cluster has crashed', async
   await t.resolves(cluster.stop({ keep: true }));
   t.ok(existsSync(cluster.dataDir));
 });
+
+void t.test('startCluster says how to begin with the result of snapshot()', async (t) => {
+  await t.rejects(startCluster({ snapshot: {} as string }), { message: /snapshot\.save\(file\)/ });
+});

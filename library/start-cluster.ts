@@ -173,6 +173,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Replic
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
   checkBoolean('controllers', options.controllers, controllersAdvice);
   checkBoolean('separateProcesses', options.separateProcesses);
+  if (options.snapshot !== undefined && typeof options.snapshot !== 'string')
+    throw new TypeError('startCluster(): snapshot must be the path of a file. Write one with snapshot.save(file)');
   const isTemporary = options.dataDir === undefined;
   const { dataDir, logDir, host } = startHost(options.dataDir === undefined ? undefined : resolve(options.dataDir));
   const end = async (keep: boolean): Promise<void> => {

@@ -96,7 +96,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     await doWork(layout, { kind: 'restore' }, print);
     const count = layout.replicas.length;
     print(
-      `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${records} records, ${leases} leases`,
+      `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`,
     );
     reportEtcdLog(backup, fromLog);
     print('`kuorum up` starts the cluster with the restored data.');
