@@ -3,7 +3,15 @@ import { join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { Cluster, PeerNetwork, changeCluster, healReplicas, onReservedPorts, withChoices, refuseRemovedReplica } from '../../cluster/cluster.ts';
+import {
+  Cluster,
+  PeerNetwork,
+  changeCluster,
+  healReplicas,
+  onReservedPorts,
+  withChoices,
+  refuseRemovedReplica,
+} from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';

@@ -89,7 +89,9 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
     const { memberId, clusterId, revision, records, leases, fromLog } = restored;
-    print(`restored ${file} into ${dataDir}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`);
+    print(
+      `restored ${file} into ${dataDir}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`,
+    );
     reportEtcdLog(file, fromLog);
     print(`member ${memberId} of the new cluster ${clusterId}`);
   });

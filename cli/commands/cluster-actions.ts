@@ -4,7 +4,33 @@ import { findingText } from '../../base/system/finding.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
-import { Cluster, beginStart, checkRunFiles, endStart, hasWholeKubeconfig, healReplicas, healingText, healingsOf, isInFleet, isRejoining, keptExportVariables, knownComponent, requireLocalComponent, mergeKubeconfig, mergedText, missingMajority, noteStarted, ownComponents, renewLinks, replicasToHeal, withClusterLock, writeKubeconfig, isSingleProcess, refuseSingleProcess, singleProcessText } from '../../cluster/cluster.ts';
+import {
+  Cluster,
+  beginStart,
+  checkRunFiles,
+  endStart,
+  hasWholeKubeconfig,
+  healReplicas,
+  healingText,
+  healingsOf,
+  isInFleet,
+  isRejoining,
+  keptExportVariables,
+  knownComponent,
+  requireLocalComponent,
+  mergeKubeconfig,
+  mergedText,
+  missingMajority,
+  noteStarted,
+  ownComponents,
+  renewLinks,
+  replicasToHeal,
+  withClusterLock,
+  writeKubeconfig,
+  isSingleProcess,
+  refuseSingleProcess,
+  singleProcessText,
+} from '../../cluster/cluster.ts';
 import {
   DamagedStateError,
   loadState,

@@ -6,7 +6,16 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { Cluster, awaitedMachines, awaitedText, missingMajority, ownComponents, stalledLoops, stateOf, isSingleProcess } from '../../cluster/cluster.ts';
+import {
+  Cluster,
+  awaitedMachines,
+  awaitedText,
+  missingMajority,
+  ownComponents,
+  stalledLoops,
+  stateOf,
+  isSingleProcess,
+} from '../../cluster/cluster.ts';
 import { routerName } from '../../cluster/files.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';

@@ -284,11 +284,11 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
   if (signal === 'SIGKILL') endRestarts(layout, component);
   const { pid } = stateOf(layout, component);
   if (pid === undefined) {
- refuseRemovedReplica(layout, component);
+    refuseRemovedReplica(layout, component);
     throw new UserError(
       `${plainName(component)} is not running; start it with \`kuorum start ${plainName(component)}\``,
     );
-}
+  }
   if (signal === 'SIGKILL') noteEnd(layout, component, { killed: true });
   process.kill(pid, signal);
   return pid;
