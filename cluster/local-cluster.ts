@@ -35,6 +35,7 @@ import { clusterStatus, findLeader } from './members/status/cluster-status.ts';
 import type { ClusterStatus } from './members/status/cluster-status.ts';
 import { refuseRoot } from './state/folders/cluster-owner.ts';
 import { refuseSingleProcess } from './processes/lifecycle/single-process.ts';
+import { refuseRemovedReplica } from './members/replica-roles.ts';
 
 const quiet = (): void => {};
 
@@ -221,10 +222,12 @@ export class Cluster {
 
   /**
    * Simulates a kill, pause or stop of a node in a fleet (simulated nodes that share one process). An undefined `halt`
-   * resumes the node. Does nothing and returns false if the component has its own process.
+   * resumes the node. Does nothing and returns false if the component has its own process. Throws a UserError for a
+   * removed replica, unless it is to be stopped.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (halt !== 'stopped') refuseRoot(this.layout.dataDir); // sudo may stop a user's components, and nothing else
+    if (halt !== 'stopped' && this.stateOf(name).state === 'stopped') refuseRemovedReplica(this.layout, name);
     if (!isInFleet(this.layout, name)) return false;
     setHalt(this.layout, name, halt);
     return true;

@@ -20,7 +20,6 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
-import { refuseRemovedReplica } from '../members/replica-roles.ts';
 
 /**
  * The record of a component's process in <data-dir>/run. Commands find the process by this file, so no supervisor is
@@ -283,12 +282,10 @@ export function notedDamageOf(layout: Layout, replica: string): string | undefin
 export function signalComponent(layout: Layout, component: string, signal: NodeJS.Signals): number {
   if (signal === 'SIGKILL') endRestarts(layout, component);
   const { pid } = stateOf(layout, component);
-  if (pid === undefined) {
-    refuseRemovedReplica(layout, component);
+  if (pid === undefined)
     throw new UserError(
       `${plainName(component)} is not running; start it with \`kuorum start ${plainName(component)}\``,
     );
-  }
   if (signal === 'SIGKILL') noteEnd(layout, component, { killed: true });
   process.kill(pid, signal);
   return pid;
