@@ -83,7 +83,7 @@ function requiredClaimsOf(rules: Rules, path: string): Map<string, string> {
   return claims;
 }
 
-/** Accepts several audiences without a policy. Kubernetes refuses that, but earlier Kuorum releases allowed it. */
+/** Throws for an unknown policy. Unlike in Kubernetes, several audiences need none, as in earlier Kuorum releases. */
 function checkAudiencePolicy(policy: string | undefined, audienceCount: number, path: string): void {
   if (!policy || policy === 'MatchAny') return;
   const allowed = audienceCount > 1 ? 'MatchAny for multiple audiences' : 'empty or MatchAny for single audience';

@@ -48,6 +48,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
     else {
       clearInterval(busy);
       busy = undefined;
+      measuredMs = now.atMs;
     }
   });
 }

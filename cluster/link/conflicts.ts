@@ -23,8 +23,8 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 }
 
 /**
- * Checks the claim of `sender` that this machine was removed, or that the majority was lost. Returns true if a majority
- * still works without the sender, which disproves the claim: machines disconnect from a removed machine.
+ * Checks the claim of `sender` that this machine was removed, or that the majority was lost. Returns true if we are
+ * connected to a majority without the sender. The claim is then false, because that majority would have dropped us.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));

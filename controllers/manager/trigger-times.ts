@@ -21,8 +21,8 @@ export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();
 
   /**
-   * Returns the time of the earliest change to the Service or its pods since the last call for it. Undefined if no
-   * timestamp has changed.
+   * Returns the earliest timestamp that is new since the last call for this Service: its creation, or a change of a
+   * pod's Ready condition. Undefined if there is none.
    */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const key = keyOf(service);

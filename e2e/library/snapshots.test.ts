@@ -105,6 +105,9 @@ void t.test('restore rolls the cluster back to a snapshot, and open watches see 
     [...names.map((name) => `ADDED ${name}`), ...names.map((name) => `DELETED ${name}`)],
   );
 
+  await Promise.all([cluster.restore(empty), cluster.restore(prepared)]);
+  t.strictSame(await podsNow(), podsBefore, 'of two overlapping restores, the later one wins');
+
   // controllers and nodes continue with the restored pods, and do not replace them
   await cluster.apply(web(3));
   await eventually('three pods run', async () => {

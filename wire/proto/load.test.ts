@@ -71,12 +71,9 @@ void t.test('decode fills in defaults, and leaves absent oneof, optional and mes
 
 void t.test('decode refuses truncated fields and overlong varints with a WireError', (t) => {
   const bytes = all.encode({ text: 'hello', inner: { name: 'x' } });
+  const betweenFields = all.encode({ text: 'hello' }).length;
   for (let i = 1; i < bytes.length; i++) {
-    try {
-      all.decode(bytes.subarray(0, i));
-    } catch (error) {
-      t.ok(error instanceof WireError, `cut at ${i}`);
-    }
+    if (i !== betweenFields) t.throws(() => all.decode(bytes.subarray(0, i)), WireError, `cut at ${i}`);
   }
   t.throws(() => all.decode(new Uint8Array([0x3a, 0x05, 0x61])), WireError);
   t.throws(() => all.decode(new Uint8Array([0x48, ...Array<number>(11).fill(0xff)])), WireError);

@@ -55,7 +55,7 @@ function confirmed(
   return { claimOf, volumeOf };
 }
 
-/** Returns the keys of the volumes that name a claim which does not name a volume yet. */
+/** Returns the keys of the volumes whose `claimRef` is this claim, unless the claim has a `volumeName`. */
 const reservedFor = ({ metadata, spec }: PersistentVolumeClaim, volumes: Lister<PersistentVolume>): string[] =>
   spec?.volumeName
     ? []

@@ -78,7 +78,7 @@ void t.test('a pod prefers the node that satisfies the first subrequest of its c
   t.end();
 });
 
-void t.test('when default topology spreading counts the zones, nodes without a zone form one more', (t) => {
+void t.test('default topology spreading counts nodes without a zone label as one extra zone', (t) => {
   const stored = new StoredObjects();
   stored.add(refs.services, {
     metadata: { name: 's', namespace: 'd' },

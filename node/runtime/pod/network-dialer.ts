@@ -69,8 +69,9 @@ export class NetworkDialer {
   async dial(port: number, ...hosts: readonly string[]): Promise<Socket> {
     const socket = createConnection({ path: this.#path, allowHalfOpen: true });
     socket.write(`${port} ${hosts.join(' ')}\n`);
-    const [answer] = (await once(socket, 'data')) as [Buffer];
-    socket.pause();
+    const fail = (): void => void socket.destroy(new Error("the relay to the pod's network has ended"));
+    const [answer] = (await once(socket.once('end', fail), 'data')) as [Buffer];
+    socket.off('end', fail).pause();
     const end = answer.indexOf('\n');
     const text = answer.toString('utf8', 0, end);
     if (text !== 'ok') {

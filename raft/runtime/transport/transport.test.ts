@@ -295,11 +295,15 @@ void t.test('peers authenticate each other with mutual TLS', async (t) => {
   const listenUrls = ['https://127.0.0.1:0'];
   const a = await start(t, 'a', { listenUrls, tls: await authority.tlsFor('a') });
   const b = await start(t, 'b', { listenUrls, tls: await authority.tlsFor('b') });
-  const stranger = await start(t, 's', { listenUrls, tls: await (await TestCa.make('CN=others')).tlsFor('s') });
+  // the stranger trusts the server, so only the server's check can keep it out
+  const tls = { ...(await (await TestCa.make('CN=others')).tlsFor('s')), ca: authority.cert };
+  let isRefused = false;
+  const stranger = await start(t, 's', { listenUrls, tls, log: { ...silentLog, warn: () => void (isRefused = true) } });
   a.transport.setPeers([b.peer('https')]);
   stranger.transport.setPeers([b.peer('https')]);
   await eventually('connection', () => a.transport.isUp('b') || undefined);
   a.transport.send(heartbeat('a', 'b'));
   await eventually('a message', () => b.seen.messages.length === 1 || undefined);
+  await eventually('a refusal', () => isRefused);
   t.notOk(stranger.transport.isUp('b'));
 });
