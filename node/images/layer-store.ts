@@ -1,10 +1,9 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmod, mkdir, readFile, readdir, rename, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { removeTree } from '../../base/files/remove-tree.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { objectIn } from '../../base/json-object.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
@@ -27,9 +26,9 @@ async function makeWritable(folder: string): Promise<void> {
   }
 }
 
-async function removeLayerTree(folder: string, asRoot: AsRoot | undefined): Promise<void> {
+async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<void> {
   try {
-    await removeTree(folder);
+    await rm(folder, { recursive: true, force: true });
   } catch {
     if (asRoot !== undefined) {
       // some files belong to the user's subordinate UIDs, so delete them as root of a user namespace
@@ -38,7 +37,7 @@ async function removeLayerTree(folder: string, asRoot: AsRoot | undefined): Prom
       return;
     }
     await makeWritable(folder);
-    await removeTree(folder);
+    await rm(folder, { recursive: true, force: true });
   }
 }
 
@@ -82,7 +81,7 @@ export class LayerStore {
   }
 
   #removeTree(folder: string): Promise<void> {
-    return removeLayerTree(folder, this.#rules.asRoot);
+    return removeTree(folder, this.#rules.asRoot);
   }
 
   filesOf(diffId: string): string {

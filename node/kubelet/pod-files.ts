@@ -3,7 +3,6 @@ import { dirname, join, resolve } from 'node:path';
 import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
-import { removeTree } from '../../base/files/remove-tree.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './containers/container-config.ts';
 import { DeletedLogs } from './deleted-logs/deleted-logs.ts';
@@ -48,7 +47,7 @@ export class PodFiles {
   }
 
   async removeLogs(pod: Pod): Promise<void> {
-    await removeTree(this.logDir(pod));
+    await rm(this.logDir(pod), { recursive: true, force: true });
   }
 
   /** Removes the termination message and the log of one run of a container, including its rotated files. */
@@ -150,14 +149,14 @@ export class PodFiles {
       if (emptyDir === undefined) continue;
       const folder = volumeFolderOf(this.podDir(uid), name);
       await unmountBelow(folder);
-      await removeTree(folder);
+      await rm(folder, { recursive: true, force: true });
     }
   }
 
   async remove(uid: string, pod: Pod | undefined): Promise<void> {
     await releaseDevices(this.podDir(uid));
     await unmountBelow(this.podDir(uid));
-    await removeTree(this.podDir(uid));
+    await rm(this.podDir(uid), { recursive: true, force: true });
     const deleted = pod ?? (await this.#podOfLogs(uid));
     if (deleted) await this.deletedLogs.keep(deleted, this.logDir(deleted));
     await this.logLinks?.prune();

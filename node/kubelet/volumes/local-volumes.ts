@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readlinkSync, symlinkSync } from 'node:fs';
-import { chmod, writeFile } from 'node:fs/promises';
+import { chmod, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Node, PersistentVolume } from '../../../api/types/core-v1.ts';
 import { removalAnnotation, removalsOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
-import { removeTree } from '../../../base/files/remove-tree.ts';
 import { makeFolder, makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { nodes } from '../../../client/resources.ts';
@@ -96,7 +95,7 @@ export class LocalVolumes {
     const names = removalsOf(node.metadata?.annotations, 'remove');
     if (names.length === 0) return;
     const paths = names.flatMap((name) => this.#folders.map((folder) => join(folder, name)));
-    for (const path of paths) await removeTree(path);
+    for (const path of paths) await rm(path, { recursive: true, force: true });
     const annotations = Object.fromEntries(names.map((name) => [removalAnnotation(name), 'removed']));
     await client.resource(nodes).patch(node.metadata?.name ?? '', 'merge', { metadata: { annotations } });
   }

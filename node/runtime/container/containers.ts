@@ -1,6 +1,5 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeTree } from '../../../base/files/remove-tree.ts';
 import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
@@ -367,7 +366,7 @@ export class Containers {
     await unmountRoot(this.folderOf(id));
     const { images } = this.#options;
     await removeImageVolumes({ containerId: id, folder: this.folderOf(id), images });
-    await removeTree(this.folderOf(id));
+    await rm(this.folderOf(id), { recursive: true, force: true });
     await images.release(id);
   }
 }
