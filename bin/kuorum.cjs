@@ -55,7 +55,7 @@ async function buildCheckout() {
   const notice = setTimeout(() => process.stderr.isTTY && console.error('kuorum: Building the changed sources'), 2000);
   try {
     const { build, isHelpCurrent } = await import(pathToFileURL(builder).href);
-    // `kuorum envtest` builds for the programs in bin/envtest, which have no time to do that
+    // `kuorum envtest` always builds, because the programs in bin/envtest must start within 20 s
     if (process.argv[2] === 'envtest' || !mayWantHelp(process.argv) || !isHelpCurrent()) await build();
   } catch (error) {
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;

@@ -113,7 +113,7 @@ async function ownProblems(
   const cluster = Cluster.open(own.dataDir);
   const status = await cluster.status();
   const { replicas, halted } = replicasOf(status, [], (name) => cluster.isCutOff(name));
-  // here, a stopped balancer means a stopped cluster, for which starting a replica is not enough
+  // if the balancer is stopped here, the whole cluster is, so suggest `kuorum up`
   const problems = replicaProblems(
     balancer === 'stopped' ? replicas.map((each) => ({ repair: 'kuorum up', ...each })) : replicas,
   );

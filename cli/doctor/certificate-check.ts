@@ -65,8 +65,10 @@ export function checkCertificates(layout: Layout, nowMs = systemClock.nowMs()): 
     return report('certificates', `missing or damaged in ${pkiDir}: ${unusable.join(', ')}`, renewalOf(layout));
   }
   if (expired.length > 0) return warning('certificates', `expired: ${expired.join(', ')}`, 'kuorum up');
-  if (!hasWholeKubeconfig(layout) || hasLostContext(layout))
+  if (!hasWholeKubeconfig(layout))
     return warning('certificates', `${layout.kubeconfig} is missing or damaged`, 'kuorum up');
+  if (hasLostContext(layout))
+    return warning('certificates', `${layout.kubeconfig} has no current context`, 'kuorum up');
   const exposed = exposedSecrets(layout);
   if (exposed.length > 0)
     return warning('certificates', `world-readable: ${exposed.join(', ')}`, `chmod go= ${shellQuote(layout.dataDir)}`);

@@ -95,4 +95,8 @@ void t.test('a lost current context is restored, and the user’s contexts stay'
     maybeRestoreContext(layout);
     t.strictSame(parse(readFileSync(layout.kubeconfig, 'utf8')), isLost ? whole : { ...whole, ...edit });
   }
+  const edited = { ...whole, contexts: [{ name: layout.config.name, context: { user: 'viewer' } }] };
+  writeFileSync(layout.kubeconfig, stringify({ ...edited, 'current-context': '' }));
+  maybeRestoreContext(layout);
+  t.strictSame(parse(readFileSync(layout.kubeconfig, 'utf8')), edited, 'an edited context keeps its user');
 });

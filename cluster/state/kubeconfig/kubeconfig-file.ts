@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import { KubeconfigMergeError, lacksContext, mergeEntry, renewEntry } from './merge-entries.ts';
+import { KubeconfigMergeError, lacksContext, renewEntry, useContext } from './merge-entries.ts';
 import type { KubeconfigEntry } from './merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from '../pki/pem-files.ts';
@@ -98,5 +98,5 @@ export function hasLostContext(layout: Layout): boolean {
 /** Makes the cluster's context the current one if the kubeconfig has none. The user's entries stay. */
 export function maybeRestoreContext(layout: Layout): void {
   if (hasLostContext(layout))
-    writeWholeSync(layout.kubeconfig, mergeEntry(textOf(layout), adminEntry(layout, layout.config.name)));
+    writeWholeSync(layout.kubeconfig, useContext(textOf(layout), adminEntry(layout, layout.config.name)));
 }

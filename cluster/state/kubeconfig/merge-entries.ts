@@ -163,6 +163,14 @@ export function lacksContext(source: string, name: string): boolean {
   return document.get('current-context') === name && entryNamed(listOf(document, 'contexts'), name) === undefined;
 }
 
+/** Makes the entry's context the current one. Adds it if it is missing, but keeps the user's edits if it exists. */
+export function useContext(source: string, entry: KubeconfigEntry): string {
+  const document = read(source);
+  if (entryNamed(listOf(document, 'contexts'), entry.name) === undefined) return mergeEntry(source, entry);
+  document.set('current-context', scalar(entry.name));
+  return write(document, source);
+}
+
 function putUser(document: Document, { name, certificate, key }: KubeconfigEntry): void {
   const values = { 'client-certificate-data': certificate, 'client-key-data': key };
   put(document, 'users', userOf(name), 'user', values);
