@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { seededRandom } from '../../base/random.ts';
 import { collectGarbage } from '../../base/system/release-memory.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import { CachedObject } from './cached-object.ts';
@@ -113,4 +114,18 @@ void t.test('objects whose parsed form would not fit into the heap can all be re
   const flags = ['--max-old-space-size=128', '--max-semi-space-size=1', '--import=tsx', '--input-type=module'];
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--eval', script]);
   t.match(stdout, '10000');
+});
+
+void t.test('`metadata` is that of the object, whatever its strings contain', (t) => {
+  const random = seededRandom(1);
+  for (const length of [...Array<number>(50).fill(6), 200_000]) {
+    const text = Array.from({ length }, () => '"\\{}\n\u2028a'[random.below(7)]).join('');
+    // a number as a key comes before `metadata` in the JSON
+    const object = pod({
+      metadata: { name: 'a', annotations: { text } },
+      [random.below(4) === 0 ? 5 : 'spec']: { text },
+    });
+    t.strictSame(new CachedObject('a', shown(object), 7, '0').jsonOnly().metadata, shown(object).metadata);
+  }
+  t.end();
 });

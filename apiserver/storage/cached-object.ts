@@ -8,7 +8,14 @@ import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
 import { gvkOfObject } from '../../api/schema/schema.ts';
 import { UnreadableError, type KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
-import { bareJsonOf, readStored, withoutManagedFields, withRevision, type StoredJson } from './stored-json.ts';
+import {
+  bareJsonOf,
+  parseMetadata,
+  readStored,
+  withoutManagedFields,
+  withRevision,
+  type StoredJson,
+} from './stored-json.ts';
 
 const decoder = new TextDecoder();
 
@@ -128,10 +135,9 @@ export class CachedObject {
     return object;
   }
 
-  /** Unlike `object`, this keeps no parsed object. It serves controllers that list the metadata of all objects. */
+  /** Unlike `object.metadata`, this does not parse and keep the whole object. */
   get metadata(): KubeObject['metadata'] {
-    const object: KubeObject = this.#object ?? this.#packed?.deref() ?? parseObject(this.json);
-    return object.metadata;
+    return this.#object?.metadata ?? parseMetadata(this.bareJson);
   }
 
   /** Has at least the name, namespace, labels and `type` of `object`, so that most selectors need not parse it. */

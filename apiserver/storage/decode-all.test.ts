@@ -37,7 +37,7 @@ async function storeReports(seed: number) {
 }
 
 for (const seed of [1, 2, 3]) {
-  void t.test(`custom objects are converted once, in small batches, and kept as JSON (seed ${seed})`, async (t) => {
+  void t.test(`custom objects are converted once, in batches of 1 MiB, and kept as JSON (seed ${seed})`, async (t) => {
     const { put, seen, cache, reader } = await storeReports(seed);
     cache.start();
     t.teardown(() => cache.stop());
@@ -53,7 +53,7 @@ for (const seed of [1, 2, 3]) {
     );
     t.ok(items.every(({ modRevision }) => modRevision <= first.revision));
     t.equal(seen.made.length, names.length + 2, 'only the two versions of the changed object are converted again');
-    t.ok(seen.batchBytes < 300_000);
+    t.ok(seen.batchBytes > 900_000 && seen.batchBytes < 1_100_000);
     await nextTurn();
     collectGarbage();
     t.ok(seen.made.filter((object) => object.deref()).length < 10, 'the parsed objects are freed');

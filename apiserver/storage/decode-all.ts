@@ -5,17 +5,18 @@ import type { KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
-/** Converting this much takes about one time slice. */
-const batchBytes = 256 * 1024;
+/** A larger batch would block the event loop for too long. A smaller one would take more calls of a webhook. */
+const batchBytes = 1024 * 1024;
 
-const isLarge = ({ value }: KeyValue): boolean => value.length >= largeBytes;
+const isForThread = (kv: KeyValue, codec: ObjectCodec): codec is Required<ObjectCodec> =>
+  codec.fromLarge !== undefined && kv.value.length >= largeBytes && kv.unreadable === undefined;
 
-/** Groups small values, so that they share a call of the conversion webhook. A large value is a batch of its own. */
-function batchesOf(kvs: readonly KeyValue[]): KeyValue[][] {
+/** Groups values for their conversion. One that the worker thread converts is a batch of its own. */
+function batchesOf(kvs: readonly KeyValue[], codec: ObjectCodec): KeyValue[][] {
   const batches: KeyValue[][] = [];
   let room = 0;
   for (const kv of kvs) {
-    const bytes = isLarge(kv) ? batchBytes : kv.value.length;
+    const bytes = isForThread(kv, codec) ? batchBytes : kv.value.length;
     if (bytes >= room) {
       batches.push([]);
       room = batchBytes;
@@ -28,10 +29,9 @@ function batchesOf(kvs: readonly KeyValue[]): KeyValue[][] {
 
 async function convert(batch: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
   const first = batch[0]!;
-  const objects =
-    codec.fromLarge && isLarge(first) && first.unreadable === undefined
-      ? [await codec.fromLarge(textOf(first))]
-      : await codec.fromStored(batch.map((kv) => CachedObject.decode(kv).object));
+  const objects = isForThread(first, codec)
+    ? [await codec.fromLarge(textOf(first))]
+    : await codec.fromStored(batch.map((kv) => CachedObject.decode(kv).object));
   return batch.map((kv, i) => {
     const object = objects[i];
     if (object === undefined) throw new Error(`${kv.key}: the conversion returned no object`);
@@ -48,7 +48,7 @@ export async function decodeOne(kv: KeyValue, codec: ObjectCodec | undefined): P
 export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
   const objects: CachedObject[] = [];
   const slices = new Slices();
-  for (const batch of batchesOf(kvs)) {
+  for (const batch of batchesOf(kvs, codec)) {
     if (slices.isOver) await slices.next();
     for (const converted of await convert(batch, codec)) objects.push(converted.jsonOnly());
   }

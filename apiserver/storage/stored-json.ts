@@ -58,6 +58,19 @@ export function withoutManagedFields(bareJson: string): string {
   return to === -1 ? bareJson : bareJson.slice(0, from) + bareJson.slice(to + '}],'.length);
 }
 
+const stringOrBrace = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g;
+
+/** Parses only the metadata, if it is the first field. */
+export function parseMetadata(bareJson: string): KubeObject['metadata'] {
+  if (!bareJson.startsWith(metadataStart, 1)) return (JSON.parse(bareJson) as KubeObject).metadata;
+  stringOrBrace.lastIndex = metadataStart.length + 1;
+  for (let depth = 1; depth > 0 && stringOrBrace.test(bareJson);) {
+    const found = bareJson[stringOrBrace.lastIndex - 1];
+    if (found !== '"') depth += found === '{' ? 1 : -1;
+  }
+  return JSON.parse(bareJson.slice(metadataStart.length, stringOrBrace.lastIndex)) as KubeObject['metadata'];
+}
+
 const startOf = (revision: number): string => `{"metadata":{"resourceVersion":"${revision}",`;
 
 /**

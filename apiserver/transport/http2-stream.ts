@@ -29,7 +29,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   dueMs = Infinity;
   /** false while the client's credentials are being checked. Meanwhile, only a small body is accepted */
   isAdmitted = true;
-  headSent = false;
+  headersSent = false;
   /** true if the response is complete, and ends as soon as the queued data has been sent */
   isEnding = false;
   readonly #outlet: StreamOutlet;
@@ -49,7 +49,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   }
 
   get canWriteHead(): boolean {
-    return !this.headSent && this.state !== 'over';
+    return !this.headersSent && this.state !== 'over';
   }
 
   get pendingBytes(): number {

@@ -37,7 +37,7 @@ export class ResponseWriter extends FrameWriter<RequestStream> {
   }
 
   writeHead(stream: RequestStream, code: number, headers: AnswerHeaders): void {
-    stream.headSent = true;
+    stream.headersSent = true;
     const fields: HeaderField[] = 'date' in headers ? [] : [['date', dateNow()]];
     for (const [name, value] of Object.entries(headers)) {
       if (connectionFields.has(name)) continue;

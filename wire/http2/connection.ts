@@ -39,7 +39,7 @@ interface HeaderBlock {
 export interface ServedStream extends SendingStream {
   /** true if the peer has finished sending */
   readonly halfClosed: boolean;
-  /** true once the response has begun; the client may then cancel the stream at any rate */
+  /** true once the response has begun; cancelling the stream then does not count as a flood */
   readonly headersSent?: boolean;
 }
 

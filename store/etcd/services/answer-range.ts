@@ -15,7 +15,7 @@ const firstSliceKeys = 250;
 /** the approximate size of a slice; we read and encode it in a few milliseconds */
 const sliceBytes = 2 * 1024 * 1024;
 
-/** True if the response can be built in slices: sorted by key and without a small limit. */
+/** True if the response can be built in slices: in ascending key order and without a small limit. */
 function isSliceable(r: RangeRequest): boolean {
   if (r.rangeEnd.length === 0 || r.countOnly || (r.limit > 0 && r.limit <= firstSliceKeys)) return false;
   if (r.sortOrder === sortOrder.descend || r.sortTarget !== sortTarget.key) return false;

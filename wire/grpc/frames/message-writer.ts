@@ -1,4 +1,4 @@
-import { frameType } from '../../http2/frame.ts';
+import { defaultFrameBytes, frameType } from '../../http2/frame.ts';
 import { FrameWriter } from '../../http2/frame-writer.ts';
 import type { SendingStream } from '../../http2/sending-stream.ts';
 import { prefixBytes } from './message-assembler.ts';
@@ -21,8 +21,9 @@ export abstract class MessageWriter<Stream extends SendingStream> extends FrameW
     } else {
       const prefix = Buffer.alloc(prefixBytes);
       prefix.writeUInt32BE(length, 1);
-      this.windows.queue(stream, prefix);
-      for (const part of parts) if (part.length > 0) this.windows.queue(stream, part);
+      // join a small message, because each queued part takes a frame of its own
+      const queued = total <= defaultFrameBytes ? [Buffer.concat([prefix, ...parts])] : [prefix, ...parts];
+      for (const part of queued) if (part.length > 0) this.windows.queue(stream, part);
     }
     this.flushSoon();
     return hasRoom;
