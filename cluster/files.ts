@@ -11,7 +11,7 @@ export {
   refuseRootAt,
 } from './state/folders/cluster-owner.ts';
 export { etcdFolderOf } from './state/folders/folder-content.ts';
-export { resolveDataDir, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
+export { resolveDataDir, hasCluster, isClusterKubeconfig, linkTarget } from './state/folders/linked-folder.ts';
 export {
   suggestFolder,
   checkBackupFile,

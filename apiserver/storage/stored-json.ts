@@ -60,7 +60,7 @@ export function withoutManagedFields(bareJson: string): string {
 
 const stringOrBrace = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g;
 
-/** Parses only the metadata, if it is the first field. */
+/** Returns the metadata. If it is the first field, as it usually is, the rest is not parsed. */
 export function parseMetadata(bareJson: string): KubeObject['metadata'] {
   if (!bareJson.startsWith(metadataStart, 1)) return (JSON.parse(bareJson) as KubeObject).metadata;
   stringOrBrace.lastIndex = metadataStart.length + 1;

@@ -1,4 +1,4 @@
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Command } from 'commander';
 import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -6,7 +6,7 @@ import { KubeconfigError } from '../../client/kubeconfig.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
-import { dataDirOf, hasCluster } from '../../cluster/files.ts';
+import { dataDirOf, isClusterKubeconfig } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 
 export interface KubeAccess extends ClusterPlace {
@@ -34,11 +34,11 @@ export function clusterOf(access: KubeAccess): UsersCluster {
     return loadUsersCluster(paths, context);
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error;
-    const isOwn = context === undefined && paths.length === 1 && hasCluster(dirname(paths[0]!));
+    const isOwn = context === undefined && paths.length === 1 && isClusterKubeconfig(paths[0]!);
     const repair = error.message.includes(': no context "')
       ? "Choose another with `kubectl config use-context`. If you have deleted the cluster's own, `kuorum up` restores it"
       : 'Correct the file, or delete it: `kuorum up` writes the file again';
-    const advice = isOwn && basename(paths[0]!) === 'kubeconfig' ? `. ${repair}` : '';
+    const advice = isOwn ? `. ${repair}` : '';
     throw new UserError(error.message + advice, 1, { cause: error });
   }
 }

@@ -32,3 +32,7 @@ export function resolveDataDir(folder: string): string {
   const target = linkTarget(folder);
   return target !== undefined && statSync(target, { throwIfNoEntry: false }) !== undefined ? target : folder;
 }
+
+/** True for the kubeconfig in a cluster's data folder. */
+export const isClusterKubeconfig = (path: string): boolean =>
+  basename(path) === 'kubeconfig' && hasCluster(dirname(path));

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
@@ -10,7 +9,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { loadUsersCluster } from '../../../client/users-kubeconfig.ts';
 import type { Layout } from '../layout/layout.ts';
 import { homePath } from '../config/home-path.ts';
-import { hasCluster } from '../folders/linked-folder.ts';
+import { isClusterKubeconfig } from '../folders/linked-folder.ts';
 import { adminEntry, writeKubeconfig } from './kubeconfig-file.ts';
 import {
   KubeconfigLockedError,
@@ -48,8 +47,6 @@ async function changeWhenUnlocked(file: string, change: (source: string) => stri
   }
 }
 
-const isClustersOwn = (path: string): boolean => basename(path) === 'kubeconfig' && hasCluster(dirname(path));
-
 interface MergeTarget {
   /** the user's kubeconfig; by default the one that kubectl writes */
   readonly file?: string | undefined;
@@ -65,7 +62,7 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   }
   const entry = adminEntry(layout, name);
   // `kuorum up` suggests pointing $KUBECONFIG at a cluster's own kubeconfig, but we must not merge into such a file
-  const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig) && !isClustersOwn(path));
+  const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig) && !isClusterKubeconfig(path));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
   const file = placeToWrite(read);
   for (const path of read) {

@@ -8,7 +8,7 @@ const chunkLength = 256 * 1024;
 export function responseBody(pieces: Iterable<string>, clock: Clock): HttpAnswer['body'] {
   const chunks = chunksOf(pieces);
   const first = chunks.next().value!;
-  return first.length < chunkLength ? first : onePerTurn(first, chunks, clock);
+  return first.length < chunkLength ? first : withPauses(first, chunks, clock);
 }
 
 /** Only the last chunk is shorter than `chunkLength`. */
@@ -23,7 +23,7 @@ function* chunksOf(pieces: Iterable<string>): Generator<Buffer, void> {
   yield Buffer.from(text);
 }
 
-async function* onePerTurn(first: Buffer, others: Iterable<Buffer>, clock: Clock): AsyncIterable<Buffer> {
+async function* withPauses(first: Buffer, others: Iterable<Buffer>, clock: Clock): AsyncIterable<Buffer> {
   yield first;
   for (const chunk of others) {
     yield chunk;
