@@ -11,7 +11,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'raft/runtime': ['raft/core', 'wire/grpc'],
   'wire/http2': [],
   'wire/grpc': ['wire/http2'],
-  'store/mvcc': [],
+  'store/mvcc': ['wire/proto'],
   'store/auth': ['store/mvcc'],
   'store/backend': ['wire/proto'],
   'store/bolt': [],

@@ -67,8 +67,8 @@ export const storeBugs: readonly Bug[] = [
     edits: [
       {
         file: machine,
-        find: 'stage(recordKey(record), recordValue(record));',
-        replace: 'if (record.version > 0) stage(recordKey(record), recordValue(record));',
+        find: 'stage(recordKey(record), message);',
+        replace: 'if (record.version > 0) stage(recordKey(record), message);',
       },
     ],
   },

@@ -1,4 +1,4 @@
-import type { Compare, KeyValue } from './types.ts';
+import type { Compare, KeyValue, KeyValues } from './types.ts';
 
 const compareTarget = { version: 0, create: 1, mod: 2, value: 3, lease: 4 } as const;
 const noBytes = new Uint8Array(0);
@@ -34,7 +34,8 @@ function holdsFor(c: Compare, kv: KeyValue): boolean {
  * A comparison over a range must hold for each key. If the range is empty, the version, revisions and lease count as 0,
  * but a comparison of values always fails, because a missing value is not an empty one.
  */
-export function compareHolds(c: Compare, kvs: readonly KeyValue[]): boolean {
+export function compareHolds(c: Compare, kvs: KeyValues | readonly KeyValue[]): boolean {
   if (kvs.length === 0) return c.target !== compareTarget.value && holdsFor(c, absent);
-  return kvs.every((kv) => holdsFor(c, kv));
+  for (const kv of kvs) if (!holdsFor(c, kv)) return false;
+  return true;
 }

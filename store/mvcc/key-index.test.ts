@@ -7,7 +7,7 @@ import { noKey, KeyTable } from './key-table.ts';
 import { noPosition, RecordLog } from './record-log.ts';
 import type { Position } from './record-log.ts';
 
-const tiny = { slotsMin: 2, slotsMax: 4, bytesMin: 16, bytesMax: 64 };
+const tiny = { slotsMin: 2, slotsMax: 4, bytesMin: 64, bytesMax: 256 };
 
 /** A minimal store on top of the log and the index. */
 class Keys {

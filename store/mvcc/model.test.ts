@@ -25,7 +25,7 @@ class Model {
   }
 }
 
-const tiny = { slotsMin: 2, slotsMax: 8, bytesMin: 16, bytesMax: 64 };
+const tiny = { slotsMin: 2, slotsMax: 8, bytesMin: 64, bytesMax: 256 };
 const noSink = { putRecord() {}, dropRecord() {}, putLease() {}, dropLease() {} };
 const putInto = (key: string, value: string, lease: bigint) => (state: Map<string, Value>, mod: number) => {
   const old = state.get(key);
@@ -35,7 +35,7 @@ const putInto = (key: string, value: string, lease: bigint) => (state: Map<strin
 function list(store: MvccStore, from: string, to: string, revision: number): string[] {
   const { kvs, count } = store.range({ key: keyBytes(from), rangeEnd: keyBytes(to), revision });
   if (count !== kvs.length) throw new Error('count differs');
-  return kvs.map(
+  return [...kvs].map(
     (kv) => `${keyName(kv.key)}=${keyName(kv.value)}@${kv.createRevision}/${kv.modRevision}/${kv.version}/${kv.lease}`,
   );
 }

@@ -30,7 +30,7 @@ const del = (store: MvccStore, key: string, rangeEnd?: string) =>
   store.deleteRange({ key: b(key), rangeEnd: rangeEnd === undefined ? undefined : b(rangeEnd) });
 const all = (store: MvccStore, revision = 0) => {
   const { kvs } = store.range({ key: zero, rangeEnd: zero, revision });
-  return kvs.map(
+  return [...kvs].map(
     (kv) => `${keyName(kv.key)}=${keyName(kv.value)}@${kv.createRevision}/${kv.modRevision}/${kv.version}`,
   );
 };
@@ -112,11 +112,11 @@ void t.test('range: bounds, limit, sort, filters, and the fields `count` and `mo
   };
   for (const [name, [request, keys, count, more]] of Object.entries(table)) {
     const result = store.range(request as { key: Uint8Array });
-    t.equal(result.kvs.map((kv) => keyName(kv.key)).join(''), keys, `${name}: keys`);
+    t.equal([...result.kvs].map((kv) => keyName(kv.key)).join(''), keys, `${name}: keys`);
     t.strictSame([result.count, result.more], [count, more], `${name}: count and more`);
   }
-  t.strictSame(store.range({ key: b('b'), keysOnly: true }).kvs[0]?.value.length, 0, 'keys only');
-  t.strictSame(store.range({ key: b('b') }).kvs[0]?.value.length, 1, 'keysOnly did not change the stored value');
+  t.strictSame(store.range({ key: b('b'), keysOnly: true }).kvs.read(0).value.length, 0, 'keys only');
+  t.strictSame(store.range({ key: b('b') }).kvs.read(0).value.length, 1, 'keysOnly did not change the stored value');
   t.end();
 });
 
@@ -125,9 +125,9 @@ void t.test('put: the options prevKv, ignoreValue and ignoreLease', (t) => {
   store.leaseGrant(7n, 10);
   put(store, 'k', 'v', 7n);
   t.equal(keyName(store.put({ key: b('k'), value: b('w'), prevKv: true, ignoreLease: true }).prevKv!.value), 'v');
-  t.match(store.range({ key: b('k') }).kvs[0], { lease: 7n, version: 2 });
+  t.match(store.range({ key: b('k') }).kvs.read(0), { lease: 7n, version: 2 });
   store.put({ key: b('k'), value: b(''), ignoreValue: true });
-  t.match(store.range({ key: b('k') }).kvs[0], { lease: 0n, value: b('w'), version: 3 });
+  t.match(store.range({ key: b('k') }).kvs.read(0), { lease: 0n, value: b('w'), version: 3 });
   t.equal(
     kindOf(() => store.put({ key: b('none'), value: b(''), ignoreValue: true })),
     'key-not-found',

@@ -87,8 +87,8 @@ export class MvccStore {
       },
       hasLease: (id) => this.#leases.has(id),
       add: (name, id, record, leaseBefore) => {
-        this.#add(name, id, record, leaseBefore);
-        this.#sink.putRecord(record);
+        const position = this.#add(name, id, record, leaseBefore);
+        this.#sink.putRecord(record, this.#log.message(position));
       },
     };
   }
@@ -362,13 +362,15 @@ export class MvccStore {
     log.drop(position);
   }
 
-  #add(name: KeyName, id: KeyId, record: StoredValue, leaseBefore: bigint): void {
+  #add(name: KeyName, id: KeyId, record: StoredValue, leaseBefore: bigint): Position {
     const before = id === noKey ? noPosition : this.#index.newest(id);
-    this.#index.append(name, id, this.#log.append(record, before));
+    const position = this.#log.append(record, before);
+    this.#index.append(name, id, position);
     this.#sizeBytes += record.key.length + record.value.length + recordOverheadBytes;
     this.#hashSum = (this.#hashSum + record.hash) >>> 0;
     const { lease } = record;
     if (leaseBefore !== 0n && leaseBefore !== lease) this.#leases.get(leaseBefore)?.keys.delete(name);
     if (lease !== 0n) this.#leases.get(lease)?.keys.add(name);
+    return position;
   }
 }

@@ -4,9 +4,7 @@ import { noKey } from './key-table.ts';
 import type { KeyId } from './key-table.ts';
 import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
-import type { KeyValue, RangeRequest, RangeResult } from './types.ts';
-
-const noBytes = new Uint8Array(0);
+import type { RangeRequest, RangeResult } from './types.ts';
 
 export const sortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 export const sortOrder = { none: 0, ascend: 1, descend: 2 } as const;
@@ -33,10 +31,9 @@ const compareFields = (a: number | Uint8Array, b: typeof a): number =>
 function sorted(log: RecordLog, positions: Position[], field: SortField | undefined, descend: boolean): Position[] {
   if (field === undefined) return descend ? positions.reverse() : positions;
   const sign = descend ? -1 : 1;
-  return positions
-    .map((position) => ({ position, by: field(log, position) }))
-    .sort((a, b) => sign * compareFields(a.by, b.by))
-    .map(({ position }) => position);
+  const fields = positions.map((position) => field(log, position));
+  const order = positions.map((_, i) => i).sort((a, b) => sign * compareFields(fields[a]!, fields[b]!));
+  return order.map((i) => positions[i]!);
 }
 
 /** How many keys to read before sorting. As in etcd: all if there is a filter or sort order, otherwise `limit + 1`. */
@@ -103,7 +100,7 @@ export function collect(
 export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoint, headRevision: number): RangeResult {
   const bounds = keyRange(r.key, r.rangeEnd);
   const header = { revision: headRevision };
-  if (r.countOnly) return { header, kvs: [], more: false, count: collect(index, bounds, at, 0).count };
+  if (r.countOnly) return { header, kvs: log.list([]), more: false, count: collect(index, bounds, at, 0).count };
   const limit = r.limit !== undefined && r.limit > 0 ? r.limit : Infinity;
   const field = sortFields[r.sortTarget ?? sortTarget.key];
   const filtered = hasFilters(r);
@@ -114,9 +111,6 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const { positions, count } = collect(index, bounds, at, wanted, !oneMore);
   const matches = filtered ? positions.filter((position) => passes(r, log, position)) : positions;
   const more = simple && !oneMore ? count > matches.length : matches.length > limit;
-  // read the records last, because clients often ask for just the newest of many keys
   const chosen = sorted(log, matches, field, descend).slice(0, limit);
-  let kvs: KeyValue[] = chosen.map((position) => log.read(position));
-  if (r.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: noBytes }));
-  return { header, kvs, more, count };
+  return { header, kvs: log.list(chosen, r.keysOnly), more, count };
 }

@@ -6,7 +6,7 @@ import type { Position } from './record-log.ts';
 import { RecordSegment } from './record-segment.ts';
 import type { StoredValue } from './types.ts';
 
-const pairs = { slotsMin: 2, slotsMax: 2, bytesMin: 64, bytesMax: 64 };
+const pairs = { slotsMin: 2, slotsMax: 2, bytesMin: 256, bytesMax: 256 };
 
 function record(modRevision: number, key: string, value: string, more: Partial<StoredValue> = {}): StoredValue {
   const fields = { createRevision: modRevision, version: 1, lease: 0n, sub: 0, hash: modRevision * 7, ...more };
@@ -21,7 +21,7 @@ void t.test('the example drawn in record-segment.ts behaves as described', (t) =
   segment.append(record(2, 'x', 'a'), -1, -1);
   segment.append(record(3, 'y', 'bb'), -1, -1);
   t.equal(segment.append(third, 0, 0), 2);
-  t.equal(segment.usedBytes, 6);
+  t.equal(segment.usedBytes, 39);
   t.strictSame(
     [0, 1, 2].map((slot) => shown(segment.read(slot))),
     ['2xa', '3ybb', '4xc'],
@@ -41,7 +41,7 @@ void t.test('the example drawn in record-segment.ts behaves as described', (t) =
   segment.seal();
   t.strictSame(
     [segment.read(2), segment.read(2).value.buffer.byteLength],
-    [third, 6],
+    [third, 39],
     'a sealed segment has no spare capacity',
   );
   t.strictSame(before, third, 'a record read before sealing stays valid');
@@ -122,7 +122,7 @@ void t.test(
 );
 
 void t.test('repacking moves a live record out of a mostly dead segment, which frees the segment', (t) => {
-  const log = new RecordLog({ slotsMin: 8, slotsMax: 8, bytesMin: 64, bytesMax: 64 });
+  const log = new RecordLog({ slotsMin: 8, slotsMax: 8, bytesMin: 256, bytesMax: 256 });
   const old = new Held(log, 'a');
   const hot = new Held(log, 'b');
   old.put(2, 'v');

@@ -1,5 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
+import { RecordList } from './record-list.ts';
+import { messageBytesMax } from './record-message.ts';
 import { RecordSegment } from './record-segment.ts';
 import { keyName } from './key-name.ts';
 import type { KeyName } from './key-name.ts';
@@ -25,7 +27,7 @@ export interface SegmentLimits {
   /** at most 4096 */
   readonly slotsMax: number;
   readonly bytesMin: number;
-  /** the maximum total size of a segment's keys and values; a larger record gets its own segment */
+  /** the maximum total size of a segment's messages; a larger record gets its own segment */
   readonly bytesMax: number;
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
@@ -76,7 +78,7 @@ export class RecordLog {
    * record with the same key, or -1.
    */
   append(record: StoredValue, previous: Position): Position {
-    const bytes = record.key.length + record.value.length;
+    const bytes = messageBytesMax(record);
     const history = this.#history;
     let open = history[history.length - 1];
     if (open === undefined || !open.fits(bytes)) {
@@ -129,6 +131,16 @@ export class RecordLog {
 
   read(position: Position): StoredValue {
     return this.#at(position).read(position & slotMask);
+  }
+
+  list(positions: readonly Position[], keysOnly = false): RecordList {
+    const segments = positions.map((position) => this.#at(position));
+    const slots = positions.map((position) => position & slotMask);
+    return new RecordList(segments, slots, keysOnly);
+  }
+
+  message(position: Position): Uint8Array {
+    return this.#at(position).message(position & slotMask);
   }
 
   key(position: Position): Uint8Array {
@@ -222,7 +234,7 @@ export class RecordLog {
   }
 
   #appendSettled(record: StoredValue, previous: Position): Position {
-    const bytes = record.key.length + record.value.length;
+    const bytes = messageBytesMax(record);
     let open = this.#settling;
     if (open === undefined || !open.fits(bytes)) {
       this.#settling = this.#next(open, bytes);

@@ -1,4 +1,5 @@
 import type { KeyName } from './key-name.ts';
+import { numberBytes, writeMessage } from './record-message.ts';
 import type { StoredValue } from './types.ts';
 
 const numbersPerSlot = 3;
@@ -10,8 +11,8 @@ const wordsPerSlot = 7;
 const subAt = 0;
 const hashAt = 1;
 const firstAt = 2;
-const keyLengthAt = 3;
-const valueAt = 4;
+const messageAt = 3;
+const keyLengthAt = 4;
 const valueLengthAt = 5;
 const previousAt = 6;
 
@@ -19,19 +20,18 @@ const previousAt = 6;
 const slackMax = 1 / 4;
 
 /**
- * Stores records outside the JavaScript heap: numeric fields in two typed arrays (`numbers` and `words`), keys and
- * values in one buffer (`bytes`). Written bytes never change, so readers get views instead of copies.
+ * Stores records outside the JavaScript heap: numeric fields in two typed arrays (`numbers` and `words`), and protobuf
+ * messages in one buffer (`bytes`). Written bytes never change, so readers get views instead of copies.
  *
  *     put x=a (rev 2), put y=bb (3), put x=c (4):
  *
- *     slot      0               │ 1               │ 2
- *     numbers   2 2 1           │ 3 3 1           │ 4 2 2
- *     words     0 # 0 1 1 1 -1  │ 0 # 1 1 3 2 -1  │ 0 # 0 1 5 1 0
- *     bytes     x a             │ y b b           │ c
+ *     slot      0               │ 1                │ 2
+ *     numbers   2 2 1           │ 3 3 1            │ 4 2 2
+ *     words     0 # 0 0 1 1 -1  │ 0 # 1 12 1 2 -1  │ 0 # 0 25 1 1 0
+ *     bytes     ..x........a    │ ..y........bb    │ ..x........c
  *
  * `numbers` holds modRevision, createRevision and version. `words` holds the sub-revision, the hash (#), the first slot
- * with this key, the key's length, the value's offset and length, and the key's previous record (-1 for none). A key is
- * stored once, before the value of its first record.
+ * with this key, the message's offset, the lengths of key and value, and the key's previous record (-1 for none).
  */
 export class RecordSegment {
   /** this segment's index in the RecordLog's array of segments */
@@ -66,7 +66,7 @@ export class RecordSegment {
     return this.#count;
   }
 
-  /** the size of keys and values */
+  /** the size of the messages */
   get usedBytes(): number {
     return this.#used;
   }
@@ -97,13 +97,13 @@ export class RecordSegment {
     const words = this.#words;
     words[w + subAt] = record.sub;
     words[w + hashAt] = record.hash;
-    if (beside < 0) this.#copy(key);
     words[w + firstAt] = beside < 0 ? slot : words[beside * wordsPerSlot + firstAt]!;
+    words[w + messageAt] = this.#used;
     words[w + keyLengthAt] = key.length;
-    words[w + valueAt] = this.#copy(value);
     words[w + valueLengthAt] = value.length;
     words[w + previousAt] = previous;
     if (lease !== 0n) (this.#leases ??= new BigInt64Array(this.#slots))[slot] = lease;
+    this.#used = writeMessage(this.#bytes, this.#used, record);
     this.live++;
     return slot;
   }
@@ -146,13 +146,17 @@ export class RecordSegment {
     this.#words[slot * wordsPerSlot + previousAt] = previous;
   }
 
+  keyLength(slot: number): number {
+    return this.#words[slot * wordsPerSlot + keyLengthAt]!;
+  }
+
   key(slot: number): Uint8Array {
-    return this.#view(this.#keyAt(slot), this.#words[slot * wordsPerSlot + keyLengthAt]!);
+    return this.#view(this.#keyAt(slot), this.keyLength(slot));
   }
 
   /** Negative if the key is less than `name`, 0 if they are equal. */
   compareKey(slot: number, name: KeyName): number {
-    const length = this.#words[slot * wordsPerSlot + keyLengthAt]!;
+    const length = this.keyLength(slot);
     const at = this.#keyAt(slot);
     const bytes = this.#bytes;
     const common = Math.min(length, name.length);
@@ -165,7 +169,7 @@ export class RecordSegment {
 
   /** Returns four key bytes from offset `from`, zero-padded, as a number that sorts like those bytes. */
   keyHead(slot: number, from: number): number {
-    const length = this.#words[slot * wordsPerSlot + keyLengthAt]!;
+    const length = this.keyLength(slot);
     const at = this.#keyAt(slot);
     let head = 0;
     for (let i = from; i < from + 4; i++) head = (head << 8) | (i < length ? this.#bytes[at + i]! : 0);
@@ -173,8 +177,16 @@ export class RecordSegment {
   }
 
   value(slot: number): Uint8Array {
-    const w = slot * wordsPerSlot;
-    return this.#view(this.#words[w + valueAt]!, this.#words[w + valueLengthAt]!);
+    const length = this.#words[slot * wordsPerSlot + valueLengthAt]!;
+    const revisions = numberBytes(this.createRevision(slot)) + numberBytes(this.modRevision(slot));
+    const afterKey = revisions + numberBytes(this.version(slot)) + numberBytes(length);
+    return this.#view(this.#keyAt(slot) + this.keyLength(slot) + afterKey, length);
+  }
+
+  /** the record as a protobuf message; see record-message.ts */
+  message(slot: number): Uint8Array {
+    const at = this.#messageAt(slot);
+    return this.#view(at, (slot + 1 < this.#count ? this.#messageAt(slot + 1) : this.#used) - at);
   }
 
   /** the size of key and value */
@@ -223,16 +235,12 @@ export class RecordSegment {
     this.#buffer = this.#bytes.buffer;
   }
 
-  #keyAt(slot: number): number {
-    const first = this.first(slot) * wordsPerSlot;
-    return this.#words[first + valueAt]! - this.#words[first + keyLengthAt]!;
+  #messageAt(slot: number): number {
+    return this.#words[slot * wordsPerSlot + messageAt]!;
   }
 
-  #copy(bytes: Uint8Array): number {
-    const at = this.#used;
-    if (bytes.length > 0) this.#bytes.set(bytes, at);
-    this.#used += bytes.length;
-    return at;
+  #keyAt(slot: number): number {
+    return this.#messageAt(slot) + numberBytes(this.keyLength(slot));
   }
 
   #view(at: number, length: number): Uint8Array {

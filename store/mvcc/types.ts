@@ -2,6 +2,7 @@
  * Requests and results of the store.
  * They have the shapes of etcd's messages (wire/proto/etcd-types.ts), so they need no conversion.
  */
+import type { LazyList } from '../../wire/proto/load.ts';
 
 export interface KeyValue {
   readonly key: Uint8Array;
@@ -21,6 +22,12 @@ export interface StoredValue extends KeyValue {
   readonly sub: number;
   /** the record's hash, which contributes to the store's hash */
   readonly hash: number;
+}
+
+/** The key-value pairs of a response. */
+export interface KeyValues extends LazyList<KeyValue>, Iterable<KeyValue> {
+  /** the size of all keys and values */
+  readonly contentBytes: number;
 }
 
 export interface StoreEvent {
@@ -62,7 +69,7 @@ export interface RevisionHeader {
 }
 export interface RangeResult {
   readonly header: RevisionHeader;
-  readonly kvs: KeyValue[];
+  readonly kvs: KeyValues;
   readonly more: boolean;
   readonly count: number;
 }
@@ -88,7 +95,7 @@ export interface DeleteRangeRequest {
 export interface DeleteRangeResult {
   readonly header: RevisionHeader;
   readonly deleted: number;
-  readonly prevKvs: KeyValue[];
+  readonly prevKvs: KeyValues;
 }
 
 /** 0 equal, 1 greater, 2 less, 3 not equal */
@@ -145,8 +152,8 @@ export type RecordId = Pick<StoredValue, 'modRevision' | 'sub'>;
 
 /** Receives the data that must become durable. The store calls it for each write, in order, as it applies a change. */
 export interface StoreSink {
-  /** The key and value buffers belong to the request. Copy them if you need them after this call. */
-  putRecord(record: StoredValue): void;
+  /** `message` is the encoded record, and never changes. The record's key and value belong to the request. */
+  putRecord(record: StoredValue, message: Uint8Array): void;
   /** a compaction has removed the record */
   dropRecord(record: RecordId): void;
   putLease(lease: Lease): void;

@@ -12,6 +12,7 @@ import type {
   Compare,
   DeleteRangeRequest,
   DeleteRangeResult,
+  KeyValues,
   PutRequest,
   PutResult,
   RangeRequest,
@@ -88,7 +89,7 @@ export class WriteTxn {
     const { index, log } = this.#base;
     const at = { revision: this.revision, current: true };
     const { positions } = collect(index, keyRange(d.key, d.rangeEnd), at, Infinity);
-    const prevKvs = d.prevKv ? positions.map((position) => log.read(position)) : [];
+    const prevKvs = log.list(d.prevKv ? positions : []);
     for (const position of positions) this.delete(log.name(position));
     return { header: { revision: this.revision }, deleted: positions.length, prevKvs };
   }
@@ -121,10 +122,10 @@ export class WriteTxn {
     return { succeeded, ops, nested: ops.map((op) => op.requestTxn && this.#plan(op.requestTxn)) };
   }
 
-  #compared(c: Compare): readonly StoredValue[] {
+  #compared(c: Compare): KeyValues {
     const at = { revision: this.revision, current: true };
     const { index, log } = this.#base;
-    return collect(index, keyRange(c.key, c.rangeEnd), at, Infinity).positions.map((position) => log.read(position));
+    return log.list(collect(index, keyRange(c.key, c.rangeEnd), at, Infinity).positions);
   }
 
   #check({ ops, nested }: TxnPlan): void {

@@ -109,3 +109,12 @@ void t.test('large fields at any depth are encoded as protobufjs encodes them, a
   }
   t.end();
 });
+
+void t.test("a message of small fields that is longer than the writer's buffer agrees with protobufjs", (t) => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const random = seededRandom(seed);
+    const inners = Array.from({ length: 30_000 }, (_, i) => ({ name: String(i).repeat(1 + random.below(12)) }));
+    t.ok(Buffer.from(peer.encode({ inners }).finish()).equals(all.encode({ inners })), `seed ${seed}`);
+  }
+  t.end();
+});

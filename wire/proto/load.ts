@@ -20,8 +20,16 @@ type Primitive = string | number | bigint | boolean | undefined | null;
 export type Loose<T> = T extends Primitive | Uint8Array
   ? T
   : T extends readonly (infer U)[]
-    ? readonly Loose<U>[]
+    ? readonly Loose<U>[] | (U extends Primitive | Uint8Array ? never : LazyList<Loose<U>>)
     : { readonly [K in keyof T]?: Loose<T[K]> };
+
+/** An encoder accepts this in place of an array of messages. */
+export interface LazyList<T> {
+  readonly length: number;
+  read(index: number): T;
+  /** the message's bytes, if it is already encoded */
+  encoded(index: number): Uint8Array | undefined;
+}
 
 export interface ProtoCodec<T> {
   readonly name: string;
@@ -131,8 +139,12 @@ function messageSource(field: protobuf.Field): { write: string; read: string } {
   const one = (value: string): string =>
     `{ const a = w.mark(); ${type}.encode(${value}, w); w.length(a); w.uint32(${tag}); }`;
   if (field.repeated) {
+    const loop = `for (let i = ${access}.length - 1; i >= 0; i--)`;
+    const lazy =
+      `{ const bytes = ${access}.encoded(i); if (bytes === undefined) ${one(`${access}.read(i)`)} ` +
+      `else { w.bytesField(bytes); w.uint32(${tag}); } }`;
     return {
-      write: `if (${access} != null) for (let i = ${access}.length - 1; i >= 0; i--) ${one(`${access}[i]`)}`,
+      write: `if (Array.isArray(${access})) ${loop} ${one(`${access}[i]`)} else if (${access} != null) ${loop} ${lazy}`,
       read: `{ const e = r.end(); ${access}.push(${type}.decode(r, e)); }`,
     };
   }

@@ -5,6 +5,8 @@ const two32 = 4294967296;
 const loopBytesMax = 96;
 /** the writer keeps a reference to a field of at least this size, instead of copying it */
 const largeBytesMin = 16 * 1024;
+/** a longer message is written in several parts */
+const bufferBytes = 256 * 1024;
 const encoder = new TextEncoder();
 
 /**
@@ -12,53 +14,51 @@ const encoder = new TextEncoder();
  * the buffer fills from back to front, so that the length of a nested message is known when its prefix is written.
  */
 export class WireWriter {
-  #buffer: Buffer = Buffer.allocUnsafeSlow(8192);
-  #memory = this.#buffer.buffer;
-  #capacity = 8192;
-  #pos = 8192;
-  /** the large fields, last first; `following` counts the bytes of the buffer that follow the field */
-  #large: { readonly bytes: Uint8Array; readonly following: number }[] = [];
-  #largeBytes = 0;
+  readonly #buffer = Buffer.allocUnsafeSlow(bufferBytes);
+  readonly #memory = this.#buffer.buffer;
+  #pos = bufferBytes;
+  /** the parts of the message that follow the buffer's content, last first */
+  #parts: Uint8Array[] = [];
+  #partBytes = 0;
 
   reset(): void {
-    // shrink the buffer, so that one huge message does not keep its memory allocated forever
-    if (this.#capacity > 4 * 1024 * 1024) this.#use(Buffer.allocUnsafeSlow(8192));
-    this.#pos = this.#capacity;
-    if (this.#largeBytes > 0) this.#large = [];
-    this.#largeBytes = 0;
+    this.#pos = bufferBytes;
+    if (this.#partBytes > 0) this.#parts = [];
+    this.#partBytes = 0;
   }
 
   /** Returns a copy of the message. Do not keep a small copy for long: it pins a whole slab of Node.js' buffer pool. */
   finish(): Uint8Array {
-    return this.#largeBytes === 0 ? this.#copy() : Buffer.concat(this.finishParts());
+    return this.#partBytes === 0 ? this.#takeBuffered() : Buffer.concat(this.finishParts());
   }
 
   /** Returns the message in parts. Each large field is a part of its own, and is not copied. */
   finishParts(): Uint8Array[] {
-    const small = this.#copy();
-    if (this.#largeBytes === 0) return [small];
-    const parts: Uint8Array[] = [];
-    let from = 0;
-    for (const { bytes, following } of this.#large.reverse()) {
-      parts.push(small.subarray(from, small.length - following), bytes);
-      from = small.length - following;
-    }
-    if (from < small.length) parts.push(small.subarray(from));
+    if (this.#partBytes === 0) return [this.#takeBuffered()];
+    this.#addPart(this.#takeBuffered());
+    const parts = this.#parts.reverse();
     this.reset();
     return parts;
   }
 
-  #copy(): Uint8Array {
-    const size = this.#capacity - this.#pos;
+  /** Returns a copy of the buffer's content, and empties the buffer. */
+  #takeBuffered(): Uint8Array {
+    const size = bufferBytes - this.#pos;
     const out = Buffer.allocUnsafe(size);
     if (size > loopBytesMax) out.set(new Uint8Array(this.#memory, this.#pos, size));
     else for (let i = 0; i < size; i++) out[i] = this.#buffer[this.#pos + i]!;
+    this.#pos = bufferBytes;
     return out;
+  }
+
+  #addPart(part: Uint8Array): void {
+    if (part.length > 0) this.#parts.push(part);
+    this.#partBytes += part.length;
   }
 
   /** returns the number of bytes written so far, to pass to `length` later */
   mark(): number {
-    return this.#capacity - this.#pos + this.#largeBytes;
+    return bufferBytes - this.#pos + this.#partBytes;
   }
 
   /** writes the length of what was written since `mark` */
@@ -114,12 +114,8 @@ export class WireWriter {
     this.sint64Big(BigInt(Math.trunc(value)));
   }
 
-  /**
-   * Caches the encoded bytes, because values such as member ids recur, and bigint arithmetic takes several times as
-   * long as encoding the rest of a message.
-   */
   uint64Big(value: bigint): void {
-    const bytes = knownVarintOf(value);
+    const bytes = varintOf(value);
     this.#reserve(10);
     this.#pos -= bytes.length;
     for (let i = 0; i < bytes.length; i++) this.#buffer[this.#pos + i] = bytes[i]!;
@@ -158,8 +154,8 @@ export class WireWriter {
       this.#pos -= length;
       this.#buffer.set(value, this.#pos);
     } else {
-      this.#large.push({ bytes: value, following: this.#capacity - this.#pos });
-      this.#largeBytes += length;
+      this.#addPart(this.#takeBuffered());
+      this.#addPart(value);
     }
     this.uint32(length);
   }
@@ -183,27 +179,17 @@ export class WireWriter {
   }
 
   #reserve(size: number): void {
-    if (this.#pos >= size) return;
-    const used = this.#capacity - this.#pos;
-    let capacity = this.#capacity * 2;
-    while (capacity - used < size) capacity *= 2;
-    const grown = Buffer.allocUnsafeSlow(capacity);
-    grown.set(this.#buffer.subarray(this.#pos), capacity - used);
-    this.#pos = capacity - used;
-    this.#use(grown);
-  }
-
-  #use(buffer: Buffer): void {
-    this.#buffer = buffer;
-    this.#memory = buffer.buffer;
-    this.#capacity = buffer.length;
+    if (this.#pos < size) this.#addPart(this.#takeBuffered());
   }
 }
 
 const varintsMax = 1024;
-const knownVarintOf = memoized(varintsMax, varintOf);
 
-function varintOf(value: bigint): number[] {
+/**
+ * Encodes an unsigned 64-bit integer. It caches the bytes, because values such as member ids recur, and bigint
+ * arithmetic takes several times as long as encoding the rest of a message.
+ */
+export const varintOf = memoized(varintsMax, (value: bigint): readonly number[] => {
   const bytes: number[] = [];
   let low = Number(value & 0xffffffffn);
   let high = Number((value >> 32n) & 0xffffffffn);
@@ -214,4 +200,4 @@ function varintOf(value: bigint): number[] {
   }
   bytes.push(low);
   return bytes;
-}
+});

@@ -1,5 +1,5 @@
 import { type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import type { KeyValue, RangeRequest, RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
+import type { RangeRequest, RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
 import { sortOrder, sortTarget } from '../../mvcc/range.ts';
@@ -8,9 +8,6 @@ import { checkRange } from './request-check.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 
 const firstChunkKeys = 10;
-
-const sizeOf = (kvs: readonly KeyValue[]): number =>
-  kvs.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
 
 function check(r: RangeRequest): void {
   checkRange(r);
@@ -56,8 +53,8 @@ export function* chunksOf(
     const isLast = !more || found >= wanted;
     yield { result, isLast };
     if (isLast) return;
-    key = keyBytes(`${keyName(kvs[kvs.length - 1]!.key)}\0`);
-    keys = nextChunkKeys(limit, sizeOf(kvs), wantedBytes);
+    key = keyBytes(`${keyName(kvs.read(kvs.length - 1).key)}\0`);
+    keys = nextChunkKeys(limit, kvs.contentBytes, wantedBytes);
   }
 }
 

@@ -3,7 +3,7 @@ import type { StoreSink } from '../../mvcc/types.ts';
 import { applyCommand } from './apply.ts';
 import type { LooseCommand } from './command.ts';
 import { commandCodec } from './command.ts';
-import { jsonValue, leaseKey, leaseValue, metaKey, recordKey, recordValue } from './records.ts';
+import { jsonValue, leaseKey, leaseValue, metaKey, recordKey } from './records.ts';
 import { loadState } from './store-state.ts';
 import type { MetaRecord } from './store-state.ts';
 import { noObserver } from './apply-entry.ts';
@@ -19,7 +19,7 @@ export async function applyChanges(backend: Backend, commands: readonly LooseCom
   const ops: WriteOp[] = [];
   const stage = (key: Uint8Array, value?: Uint8Array): void => void ops.push({ key, value: value?.slice() });
   const sink: StoreSink = {
-    putRecord: (record) => stage(recordKey(record), recordValue(record)),
+    putRecord: (record, message) => stage(recordKey(record), message),
     dropRecord: (record) => stage(recordKey(record)),
     putLease: (lease) => stage(leaseKey(lease.id), leaseValue(lease)),
     dropLease: (id) => stage(leaseKey(id)),

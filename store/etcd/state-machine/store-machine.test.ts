@@ -33,10 +33,7 @@ async function open(backend = new MemoryBackend()) {
 }
 const put = (key: string, lease = 0n): LooseCommand => ({ put: { key: b(key), value: b('v'), lease } });
 const keys = (machine: StoreMachine): string =>
-  machine.state.mvcc
-    .range({ key: zero, rangeEnd: zero })
-    .kvs.map((kv) => keyName(kv.key))
-    .join('');
+  [...machine.state.mvcc.range({ key: zero, rangeEnd: zero }).kvs].map((kv) => keyName(kv.key)).join('');
 
 void t.test('applied entries survive a restart and are not applied twice (etcd 14685)', async (t) => {
   const { machine, backend, apply } = await open();

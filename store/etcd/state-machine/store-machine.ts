@@ -28,7 +28,6 @@ import {
   namedKey,
   parseJson,
   recordKey,
-  recordValue,
   replicatedRange,
 } from './records.ts';
 import { OperationCounts } from './operation-counts.ts';
@@ -113,9 +112,9 @@ export class StoreMachine implements StateMachine {
       else early.push({ key, value: undefined });
     };
     const sink: StoreSink = {
-      putRecord: (record) => {
+      putRecord: (record, message) => {
         machine!.operations[record.version === 0 ? 'delete' : 'put']++;
-        stage(recordKey(record), recordValue(record));
+        stage(recordKey(record), message);
       },
       dropRecord: (record) => stage(recordKey(record), undefined),
       putLease: (lease) => machine!.#stage(leaseKey(lease.id), leaseValue(lease)),

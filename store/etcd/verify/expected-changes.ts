@@ -28,7 +28,7 @@ class View {
 
   /** Reads a range at the view's revision, without the transaction's own changes. */
   before(key: Uint8Array, rangeEnd?: Uint8Array): readonly KeyValue[] {
-    return this.#mvcc.range({ key, ...(rangeEnd && { rangeEnd }), revision: this.#revision }).kvs;
+    return [...this.#mvcc.range({ key, ...(rangeEnd && { rangeEnd }), revision: this.#revision }).kvs];
   }
 
   put({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
