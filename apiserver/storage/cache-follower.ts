@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { CacheSubscriber } from './watch-cache.ts';
+import type { CacheSubscriber } from './cache-subscribers.ts';
 
 /** The part of a watch cache that CacheFollower uses. */
 export interface FollowedCache {

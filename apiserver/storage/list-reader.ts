@@ -247,10 +247,7 @@ export class ListReader {
 
   /** Takes unchanged objects from the cache, and decodes only the others. */
   async #decode(kvs: readonly KeyValue[]): Promise<CachedObject[]> {
-    const known = kvs.map(({ key, modRevision }) => {
-      const cached = this.#cache.get(key);
-      return cached?.modRevision === modRevision ? cached : undefined;
-    });
+    const known = kvs.map((kv) => this.#cache.decoded(kv));
     const missing = kvs.filter((_, i) => known[i] === undefined);
     const decoded = this.#codec ? await decodeAll(missing, this.#codec) : missing.map((kv) => CachedObject.decode(kv));
     let next = 0;

@@ -252,7 +252,6 @@ export class ResourceStore {
   }
 
   async #decode(kv: KeyValue): Promise<CachedObject> {
-    const cached = this.cache.get(kv.key);
-    return cached?.modRevision === kv.modRevision ? cached : decodeOne(kv, this.#codec);
+    return this.cache.decoded(kv) ?? decodeOne(kv, this.#codec);
   }
 }

@@ -4,6 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { silentLog } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Slices } from '../../base/time/slices.ts';
+import { type CacheSubscriber, CacheSubscribers } from './cache-subscribers.ts';
 import { CachedObject } from './cached-object.ts';
 import {
   EtcdError,
@@ -27,14 +28,6 @@ const retryDelayMsMax = 10_000;
 const progressRetryMs = 100;
 /** A batch of events above this size is decoded in time slices, so that it does not block the event loop. */
 const longBatchBytes = 1024 * 1024;
-
-export interface CacheSubscriber {
-  event(event: CacheEvent): void;
-  /** asks the subscriber to tell its client now (by a bookmark) that it has all events up to the cache's revision */
-  progress?(): void;
-  /** the cache was refilled and may have missed events, so the watch must end */
-  reset(): void;
-}
 
 export interface WatchCacheOptions {
   readonly client: EtcdClient;
@@ -79,9 +72,7 @@ export class WatchCache {
   #ready = false;
   #stopped = false;
   #watch: StoreWatch | undefined;
-  readonly #subscribers = new Set<CacheSubscriber>();
-  /** the subscribers that watch a single object, by key, so that an event reaches only those of its object */
-  readonly #subscribersOf = new Map<string, Set<CacheSubscriber>>();
+  readonly #subscribers = new CacheSubscribers();
   readonly #waiters = new Set<Waiter>();
   readonly #readyWaiters = new Set<() => void>();
   /**
@@ -143,11 +134,17 @@ export class WatchCache {
     this.#watch?.cancel();
     this.#cancelTimer?.();
     this.#cancelProgress?.();
-    this.#resetSubscribers();
+    this.#subscribers.reset();
   }
 
   get(key: string): CachedObject | undefined {
     return this.#entries.get(key);
+  }
+
+  /** Returns the cached object if it has this revision, so that the caller need not decode the value. */
+  decoded({ key, modRevision }: KeyValue): CachedObject | undefined {
+    const cached = this.#entries.get(key);
+    return cached?.modRevision === modRevision ? cached : undefined;
   }
 
   /** Yields objects in the order of their keys. Consume the generator before the next turn of the event loop. */
@@ -187,31 +184,11 @@ export class WatchCache {
 
   /** with `key`, the subscriber gets only events of this object */
   subscribe(subscriber: CacheSubscriber, key?: string): () => void {
-    if (key === undefined) {
-      this.#subscribers.add(subscriber);
-      return () => this.#subscribers.delete(subscriber);
-    }
-    const those = this.#subscribersOf.get(key) ?? new Set();
-    this.#subscribersOf.set(key, those.add(subscriber));
-    return () => {
-      those.delete(subscriber);
-      if (those.size === 0 && this.#subscribersOf.get(key) === those) this.#subscribersOf.delete(key);
-    };
-  }
-
-  #allSubscribers(): CacheSubscriber[] {
-    return [...this.#subscribers, ...[...this.#subscribersOf.values()].flatMap((those) => [...those])];
+    return this.#subscribers.add(subscriber, key);
   }
 
   announceProgress(): void {
-    for (const subscriber of this.#allSubscribers()) subscriber.progress?.();
-  }
-
-  #resetSubscribers(): void {
-    const all = this.#allSubscribers();
-    this.#subscribers.clear();
-    this.#subscribersOf.clear();
-    for (const subscriber of all) subscriber.reset();
+    this.#subscribers.progress();
   }
 
   /** Resolves with true once the cache has reached `revision`, and with false after the timeout. */
@@ -305,8 +282,7 @@ export class WatchCache {
   /** Decodes an object into `entries`. An unreadable one is skipped and recorded, so that the others stay usable. */
   #decodeInto(entries: OrderedMap<CachedObject>, kv: KeyValue): CachedObject | undefined {
     try {
-      const known = this.#entries.get(kv.key);
-      const entry = known?.modRevision === kv.modRevision ? known : CachedObject.decode(kv);
+      const entry = this.decoded(kv) ?? CachedObject.decode(kv);
       entries.set(kv.key, entry);
       this.#unreadable.delete(kv.key);
       return entry;
@@ -326,7 +302,7 @@ export class WatchCache {
     if (wasReady) {
       const kind = error instanceof EtcdError ? error.kind : 'other';
       this.#log.warn({ prefix: this.#prefix, kind, err: error }, 'watch of the store ended; listing again');
-      this.#resetSubscribers();
+      this.#subscribers.reset();
     }
     this.#cancelTimer = this.#clock.after(wasReady ? 0 : delayMs, () => void this.#fill(!wasReady));
   }
@@ -369,8 +345,7 @@ export class WatchCache {
       if (change === undefined) continue;
       this.#changes++;
       this.#ring.push(change);
-      for (const subscriber of this.#subscribers) subscriber.event(change);
-      for (const subscriber of this.#subscribersOf.get(change.current.key) ?? []) subscriber.event(change);
+      this.#subscribers.event(change);
     }
     this.#advance(upTo);
   }
