@@ -1,6 +1,6 @@
-import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, volumeAttributesClasses } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../client/types.ts';
+import { type KubeObject, keyOf } from '../../../client/types.ts';
 import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { protectionController } from '../protection.ts';
@@ -8,23 +8,34 @@ import { watch } from '../watch.ts';
 import { unusedClaimController } from './unused-claims.ts';
 import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
 
+/** indexes pods by the claims whose deletion they block */
+const blockedIndex = 'blockedClaim';
+
 /**
  * The finalizer `kubernetes.io/pvc-protection` blocks a claim's deletion while a scheduled pod uses it.
  * The claim's Unused condition shows when the last pod stopped referencing it.
  */
 export function claimProtectionController(context: ControllerContext): Controller {
-  const running = context.informers.informer(pods).lister;
-  const uses = (pod: Pod, claim: PersistentVolumeClaim): boolean => claimsOf(pod).includes(claim.metadata?.name ?? '');
+  const running = context.informers.informer(pods);
+  running.addIndex(blockedIndex, (pod) => claimsOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`));
+  const claims = context.informers.informer(persistentVolumeClaims).lister;
+  /** terminating claims that no pod used in a list of pods. No kubelet starts a pod with such a claim later */
+  const unused = new WeakSet<PersistentVolumeClaim>();
   const protection = protectionController(context, {
     name: 'pvcprotection',
     for: persistentVolumeClaims,
     finalizer: 'kubernetes.io/pvc-protection',
     async isUsed(claim) {
       const namespace = claim.metadata?.namespace;
-      if (running.list(namespace).some((pod) => uses(pod, claim))) return true;
-      // list the pods from the API server, because the cache may not show a pod that was just scheduled
+      if (running.lister.byIndex(blockedIndex, keyOf(claim)).length > 0) return true;
+      if (unused.has(claim)) return false;
+      // List the pods from the API server, because the cache may not show a pod that was just scheduled.
+      // One list serves all claims that were terminating before it.
+      const terminating = [claim, ...claims.list(namespace).filter(({ metadata }) => metadata?.deletionTimestamp)];
       const { items } = await context.client.resource(pods).list({ namespace });
-      return items.some((pod) => uses(pod, claim));
+      const used = new Set(items.flatMap(claimsOf));
+      for (const each of terminating) if (!used.has(each.metadata?.name ?? '')) unused.add(each);
+      return !unused.has(claim);
     },
     watches: (due) => [
       watch(pods, {
