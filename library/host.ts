@@ -15,6 +15,7 @@ import {
   ensurePki,
   knownComponent,
   onReservedPorts,
+  runningComponents,
   withChoices,
 } from '../cluster/cluster.ts';
 import type { Plan, RunOptions } from '../cluster/cluster.ts';
@@ -52,6 +53,10 @@ const restoring = pLimit(1);
 const advanceMsMax = 1000 * 366 * dayMs;
 
 const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
+
+const alreadyRunningText = (dataDir: string): string =>
+  `the cluster in ${dataDir} is already running. Its processes keep their flags and controllers, ` +
+  'partition() does not affect them, and stop() ends them for all users';
 
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
   const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;
@@ -91,6 +96,7 @@ class HostedCluster implements HostCalls {
     const config = await configOf(options);
     this.#isTemporary = options.isTemporary;
     this.#layout = layoutOf(config);
+    if (!options.isTemporary && runningComponents(this.#layout).length > 0) warn(alreadyRunningText(options.dataDir));
     const chosen = options.flags?.['kube-controller-manager']?.['controllers'] ?? '*';
     this.#controllers = options.controllers === false ? [] : (String(chosen).match(/[^,\s]+/g) ?? []);
     const components: ComponentOptions = { controllers: options.controllers, flags: options.flags };

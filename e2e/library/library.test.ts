@@ -217,4 +217,7 @@ void t.test('a cluster with an explicit dataDir keeps its data after it stops', 
   const second = await startCluster({ dataDir });
   t.teardown(() => second.stop());
   t.hasStrict(await clientOf(t, second).resource(configMaps).get('kept', 'default'), { metadata: { name: 'kept' } });
+  const warned = new Promise((resolve) => process.once('warning', resolve));
+  await (await startCluster({ dataDir })).stop();
+  t.match(await warned, { message: /is already running/ });
 });
