@@ -1,5 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { nextTurn } from '../../../base/time/slices.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
@@ -227,4 +229,28 @@ void t.test('large commits that are applied together reach a watcher in separate
   await turns();
   put('a');
   t.strictSame(recorder.take(), ['+a@2 to 2', '+a@3 to 3', '+a@4 to 4', '+a@5 to 5']);
+});
+
+void t.test('watchers that lag at any revisions cost about two reads of the history', async (t) => {
+  const { store, hub, recorder, put, watch } = make();
+  const commits = 40_000;
+  put(...Array.from({ length: commits }, () => 'other'), 'k');
+  let reads = 0;
+  const changesAt = store.changesAt.bind(store);
+  store.changesAt = (revision) => {
+    reads++;
+    return changesAt(revision);
+  };
+  for (let seed = 1; seed <= 2; seed++) {
+    reads = 0;
+    const random = seededRandom(seed);
+    const recent = watch('k', '', commits);
+    for (let i = 0; i < 200; i++) watch('k', '', 2 + random.below(commits));
+    await nextTurn();
+    await nextTurn();
+    t.ok(recent.synced, 'a watcher does not wait for older ones that came after it');
+    while (hub.laggingCount > 0) await nextTurn();
+    t.equal(recorder.take().length, 201);
+    t.ok(reads <= 2.2 * commits, `seed ${seed}: ${reads} commits were read`);
+  }
 });

@@ -93,6 +93,7 @@ export class WatchHub {
   /** lagging watchers, in the round-robin order in which they are served */
   readonly #lagging = new Set<Watcher>();
   #feeding = false;
+  #servesOldest = false;
   #outlets = new Set<Outlet>();
   /** synced watchers have all events up to this revision */
   #seen: number;
@@ -257,7 +258,7 @@ export class WatchHub {
   }
 
   /**
-   * Sends a slice of the history to the first lagging watcher, and to all others whose next revision is in that slice.
+   * Sends a slice of the history to all lagging watchers whose next revision is in that slice.
    * They share one scan, because thousands can reconnect at once after a failover.
    * Returns false if no watcher can receive events now.
    */
@@ -265,8 +266,9 @@ export class WatchHub {
     const store = this.#store();
     const missed = new Map<Watcher, Missed>();
     const index = new WatcherIndex<Watcher>();
-    let from = 0;
-    let until = -1;
+    const from = this.#nextSliceStart();
+    if (from === Infinity) return false;
+    let until = Math.min(this.#seen, from + feedCommitsMax - 1);
     for (const watcher of this.#lagging) {
       const { outlet, next } = watcher;
       if (outlet.blocked) continue;
@@ -277,7 +279,6 @@ export class WatchHub {
         this.cancel(watcher);
         continue;
       }
-      if (missed.size === 0) [from, until] = [next, Math.min(this.#seen, next + feedCommitsMax - 1)];
       if (next < from || next > until) continue;
       missed.set(watcher, { events: [], bytes: 0 });
       index.add(watcher);
@@ -286,7 +287,22 @@ export class WatchHub {
     for (const [watcher, { events, until: enough = until }] of missed) {
       if (watcher.next <= enough && !watcher.closed && !watcher.outlet.blocked) this.#advance(watcher, events, enough);
     }
-    return missed.size > 0;
+    return true;
+  }
+
+  /**
+   * Alternates between the watcher that is next in turn, so that none starves, and the one that lags most. That one
+   * catches up with the others, which then share its scan. Returns Infinity if no watcher can receive events.
+   */
+  #nextSliceStart(): number {
+    this.#servesOldest = !this.#servesOldest;
+    let oldest = Infinity;
+    for (const { outlet, next } of this.#lagging) {
+      if (outlet.blocked) continue;
+      if (!this.#servesOldest) return next;
+      oldest = Math.min(oldest, next);
+    }
+    return oldest;
   }
 
   /**
