@@ -167,3 +167,19 @@ void t.test("with sudo, load names root's store, and refuses a user's store", ne
   await chown(join(root, 'store', 'blobs'), 54_321, 54_321);
   await t.rejects(load([archive]), /belongs to user 54321, .* without sudo$/);
 });
+
+void t.test('prune keeps the image that took over the name of a container’s image', async (t) => {
+  const root = setup(t);
+  const store = await ImageStore.open(join(root, 'store'));
+  const build = async (content: string) => {
+    await writeFile(join(root, 'app.tar'), archiveOf('app:dev', content));
+    await store.load(join(root, 'app.tar'));
+  };
+  await build('first');
+  await store.use('container-1', (await store.resolve('app:dev'))?.id ?? '');
+  await build('second');
+  t.match(await printedBy(list(undefined)), /^app:dev .* yes$/m);
+  t.match(await printedBy(prune({ all: true })), /^Removed 0 images/);
+  await store.release('container-1');
+  t.match(await printedBy(prune({ all: true })), /^Removed app:dev\n/);
+});

@@ -14,6 +14,8 @@ export interface ImageRecord {
   readonly isLoaded?: true;
   /** in a container's record: the data folder of the node that runs the container */
   readonly holder?: string;
+  /** in a container's record: the names that the image had when the container was created */
+  readonly names?: readonly string[];
 }
 
 export interface NamedImage {
@@ -32,6 +34,12 @@ export function namedImage(id: string, records: readonly ImageRecord[]): NamedIm
 }
 
 export const idsIn = (records: readonly ImageRecord[]): Set<string> => new Set(records.map(({ image }) => image));
+
+/** Returns the images of containers, and the images that took over their names, which a restart needs. */
+export function idsInUse(uses: readonly ImageRecord[], names: readonly ImageRecord[]): Set<string> {
+  const used = new Set(uses.flatMap((use) => use.names ?? []));
+  return idsIn([...uses, ...names.filter(({ name }) => used.has(name))]);
+}
 
 /** The coarsest mtime resolution of file systems. Two changes within this time may get the same mtime. */
 const sameTimeMs = 2000;

@@ -10,7 +10,7 @@ import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from '
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import { ImageRecords, idsIn, namedImage } from './image-records.ts';
+import { ImageRecords, idsIn, idsInUse, namedImage } from './image-records.ts';
 import type { ImageRecord, NamedImage } from './image-records.ts';
 import { makeStoreFolders, requireStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
@@ -34,9 +34,7 @@ export interface StoredImage extends NamedImage {
   /** the layers' folders (overlayfs `lowerdir`), the lowest first. None occurs twice, because overlayfs refuses that */
   readonly layers: readonly string[];
   readonly config: ImageConfig;
-  /**
-   * true if a container of any node or cluster uses the image. Set only by `list`, because the check is expensive
-   */
+  /** true if a container of any cluster uses the image or its name. Only `list` does this expensive check */
   readonly isInUse?: boolean;
   /** True for `kuorum.dev/hello`. Its containers need this machine's Node.js and tools (see `machineFiles`). */
   readonly isBuiltIn: boolean;
@@ -145,7 +143,7 @@ export class ImageStore {
     if (this.#holder !== undefined) await requireStoreFolders(this.folder);
     await this.resolve(helloName);
     const records = await this.#names.list();
-    const used = idsIn(await this.#uses.list());
+    const used = idsInUse(await this.#uses.list(), records);
     const images = await Promise.all([...idsIn(records)].map((id) => this.#image(id, records, used)));
     return images.filter((image) => image !== undefined);
   }
@@ -229,7 +227,7 @@ export class ImageStore {
     let pruned: NamedImage[] = [];
     await this.#changes.run(async () => {
       const records = await this.#names.list();
-      const used = idsIn(await this.#uses.list());
+      const used = idsInUse(await this.#uses.list(), records);
       const isUnneeded = ({ id, names }: NamedImage): boolean =>
         !used.has(id) && !names.includes(helloName) && (all || names.length === 0);
       pruned = [...idsIn(records)].map((id) => namedImage(id, records)).filter(isUnneeded);
@@ -253,8 +251,9 @@ export class ImageStore {
    */
   async use(owner: string, id: string): Promise<void> {
     await this.#changes.run(async () => {
-      if ((await this.#image(id)) === undefined) throw new ImageError('not-found', `no image ${id}`);
-      await this.#uses.put({ name: owner, image: id, ...(this.#holder !== undefined && { holder: this.#holder }) });
+      const image = await this.#image(id, await this.#names.list());
+      if (image === undefined) throw new ImageError('not-found', `no image ${id}`);
+      await this.#uses.put({ name: owner, image: id, names: image.names, holder: this.#holder });
       return [];
     });
   }
