@@ -71,7 +71,7 @@ nodes:
   #   simulate   they are simulated until their images can be pulled or are loaded with `kuorum image load`; Jobs wait
   #   wait       they wait in ImagePullBackOff, as they always do once a registry has answered
   offline: simulate
-  # Folders of this machine in which pods with real containers may write through hostPath volumes, such as [/srv/data].
+  # Folders and files of this machine that pods with real containers may write through hostPath volumes, such as [/srv/data].
   # They can read all others, except for the dot entries of your home and Kuorum's own keys, stores and images
   # (docs/reference/security.md). /tmp, /run, /var/log and /var/lib/kubelet are the node's own.
   writablePaths: []

@@ -25,7 +25,7 @@ function namespacesIn(dataDir: string) {
   const namespaces = new ClusterNamespaces({
     folder: join(dataDir, 'run', 'ground'),
     stateFile,
-    writable: [dataDir],
+    writable: [dataDir, join(shown, 'seen')],
     visible: [],
     apiAddresses: ['10.95.0.1', ...(hasIpv6 ? ['fd00:10:95::1'] : [])],
   });
@@ -52,6 +52,7 @@ ip route get fd00:10:244:2::7 | grep -o 'via [0-9a-f:]*'
 grep ' /var/lib/kubelet ' /proc/self/mountinfo | grep -o shared
 ls ${shown}
 touch ${shown}/file 2>&1 | grep -o 'Read-only'
+echo written >${shown}/seen
 `;
 
 /** Returns a script that runs `command` for each cgroup v1 hierarchy (`$each`). On cgroup v2 it does nothing. */
@@ -94,6 +95,7 @@ void t.test(
       'Read-only',
     ]);
     t.ok(existsSync(join(dir, 'node-1', 'log', 'own')));
+    t.equal(readFileSync(join(shown, 'seen'), 'utf8'), 'written\n', 'a single file can be writable');
     t.equal((await node(1)).pid, first.pid, 'ensureNode does not restart a running node');
 
     await ask(first, inCgroups('mkdir "$each/left"'));

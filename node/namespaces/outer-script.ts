@@ -16,7 +16,7 @@ export interface OuterNamespaces {
   readonly stateFile: string;
   /** the name of the cluster's cgroups */
   readonly cgroup: string;
-  /** folders in which nodes may write */
+  /** folders and files that nodes may write */
   readonly writable: readonly string[];
   /** shell commands that add, inside the namespaces, the folders that nodes need but this machine lacks */
   readonly addMissing: readonly string[];
@@ -45,7 +45,10 @@ export function outerScript(options: OuterNamespaces): string {
     'echo 1 >/proc/sys/net/ipv4/ip_forward',
     disableIcmpRateLimit,
     // bind-mount the writable folders to `kept/` before the mounts below make them read-only or cover them
-    ...kept.flatMap((path, i) => [`mkdir -p kept/${i}`, `mount --rbind ${shellQuote(path)} kept/${i}`]),
+    ...kept.flatMap((path, i) => [
+      `if [ -d ${shellQuote(path)} ]; then mkdir -p kept/${i}; else install -D /dev/null kept/${i}; fi`,
+      `mount --rbind ${shellQuote(path)} kept/${i}`,
+    ]),
     ...toProtect.map(
       ({ path, options }) =>
         `mount --options-source disable -o ${shellQuote(`remount,bind,${options}`)} ${shellQuote(path)} 2>/dev/null ||
