@@ -29,6 +29,10 @@ export interface HostPathPlace {
   readonly note: (message: string) => void;
 }
 
+const restart = 'run `kuorum down` and `kuorum up`';
+export const writableAdvice = `list it in nodes.writablePaths in cluster.yaml. After you list or recreate a path, ${restart}`;
+
+const isInOwnFolder = (path: string): boolean => /^\/(tmp|run)\//.test(path);
 const statOf = (path: string): Promise<Stats | undefined> => stat(path).catch(() => undefined);
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
 
@@ -56,33 +60,35 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
   }
 }
 
-/**
- * Resolves a hostPath on this node, and checks its type. Creates the path if the type allows that.
- */
+/** Resolves a hostPath on this node, and checks its type. Creates the path if the type allows that. */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
   if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; use an absolute path`);
   // refuse paths that are hidden from pods. The runtime checks too, but only after we have created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
+  // a folder of the machine that is mounted into the node's own /tmp or /run stays there after its deletion
+  for (let each = path; isInOwnFolder(each); each = dirname(each)) {
+    if ((await statOf(each))?.nlink !== 0) continue;
+    throw new MissingSourceError(`${each} was deleted while the cluster ran. Once it exists again, ${restart}`);
+  }
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));
   const found = await statOf(located);
   const [name, matches] = types[type] ?? ['path', () => true];
   if (!found || !matches(found)) {
-    const isOwn = !found && place.isSimulated !== true && /^\/(tmp|run)\//.test(path);
+    const isOwn = !found && place.isSimulated !== true && isInOwnFolder(path);
     const note = isOwn
       ? ". A node has its own /tmp and /run; to use the machine's, list the path in nodes.readablePaths"
       : '';
     throw new MissingSourceError(`hostPath type check failed: ${path} is not a ${name}${note}`);
   }
   if (place.isReadOnly || place.isSimulated) return located;
-  const advice = 'add it to nodes.writablePaths in cluster.yaml';
   if (located !== path) {
     place.note(
-      `The node cannot create ${path} on this machine, and uses the substitute ${onMachine(located)}. To use ${path}, create it, copy the substitute's files there, and ${advice}`,
+      `The node cannot create ${path} on this machine, and uses the substitute ${onMachine(located)}. To use ${path}, create it, copy the substitute's files there, and ${writableAdvice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
-    place.note(`${path} is read-only for this node. To let pods write there, ${advice}`);
+    place.note(`${path} is read-only for this node. To let pods write there, ${writableAdvice}`);
   }
   return located;
 }

@@ -4,6 +4,7 @@ import type { VolumeMount } from '../../../api/types/core-v1.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { expand } from '../sources/environment.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
+import { writableAdvice } from './host-path.ts';
 
 function expandAll(text: string, environment: ReadonlyMap<string, string>): string {
   for (const [, name] of text.matchAll(/\$\$|\$\(([^)]*)\)/g)) {
@@ -37,9 +38,8 @@ export async function placeSubPath(volume: string, subPath: string): Promise<str
     if ((await lstat(next).catch(() => undefined)) === undefined) {
       await makeFolder(next).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'EROFS') throw error;
-        const advice = 'add that folder to nodes.writablePaths in cluster.yaml';
         throw new MissingSourceError(
-          `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${advice}`,
+          `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${writableAdvice}`,
         );
       });
       await chmod(next, mode & 0o7777);
