@@ -127,6 +127,7 @@ class UnpackedFiles extends Files {
         if (parts.length > 0) await this.#file.writeFile(Buffer.concat(parts.splice(0)));
       }
       parser.end();
+      if (entries === 0) throw new ImageError('invalid', 'the archive is empty');
     } finally {
       source.destroy();
     }

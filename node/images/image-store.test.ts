@@ -263,7 +263,7 @@ void t.test('load explains why a file is not an image archive', async (t) => {
   const cases = {
     absent: { code: 'not-found', message: /no such file/ },
     text: { code: 'invalid', message: /^text: not a tar archive/ },
-    empty: { code: 'invalid', message: /not an image archive/ },
+    empty: { code: 'invalid', message: /^empty: the archive is empty$/ },
     folder: { code: 'invalid', message: /not an image archive/ },
     'files.tar': { code: 'invalid', message: /^files\.tar is not an image archive/ },
     'link.tar': { code: 'invalid', message: /not an image archive/ },
