@@ -1,6 +1,6 @@
 import { isReady } from '../../../api/meta/conditions.ts';
-import { readFileSync, chmodSync, existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { changeGatePath } from '../../../apiserver/change-gate.ts';
 import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
 import type { EtcdClient, Operation } from '../../../apiserver/storage/etcd-client.ts';
@@ -17,7 +17,7 @@ import { eventSeconds } from './snapshot-file.ts';
 import { readState } from './stored-state.ts';
 import type { StoredState } from './stored-state.ts';
 import { requireOwnStore } from '../../state/config/external-store.ts';
-import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { LocalVolumes } from '../../../node/kubelet/volumes/local-volumes.ts';
 
 const volumesPrefix = '/registry/persistentvolumes/';
 const writesInFlightMax = 64;
@@ -84,23 +84,13 @@ export class Snapshots {
   /** Writes the snapshot's objects back. Returns the revision of the last write, or 0 if there was nothing to write. */
   async #write(snapshot: StoredState): Promise<number> {
     const { removed, written } = planRestore(await readState(this.#store), snapshot);
-    for (const { key } of written) this.#maybeRemakeVolume(key);
+    const volumes = written.filter(({ key }) => key.startsWith(volumesPrefix));
+    for (const { key } of volumes) await LocalVolumes.maybeRemake(this.#layout.volumesDir, basename(key));
     const lease = written.some(({ expires }) => expires) ? await this.#store.leaseGrant(eventSeconds) : undefined;
     const deletes = removed.map((key) => ({ delete: { key } }));
     const puts = written.map(({ key, value, expires }) => ({ put: { key, value, ...(expires && { lease }) } }));
     const removedAt = await this.#writeEach(deletes);
     return Math.max(removedAt, await this.#writeEach(puts));
-  }
-
-  /** Gives a restored volume an empty folder if its own was deleted, because nodes refuse to mount a lost volume. */
-  #maybeRemakeVolume(key: string): void {
-    if (!key.startsWith(volumesPrefix)) return;
-    const name = key.slice(volumesPrefix.length);
-    const { volumesDir } = this.#layout;
-    const folder = join(volumesDir, name);
-    if (existsSync(folder) || !existsSync(join(volumesDir, '.made', name))) return;
-    makeFolderSync(folder);
-    chmodSync(folder, 0o777); // containers may run as any user
   }
 
   /**

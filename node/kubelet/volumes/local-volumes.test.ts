@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
@@ -35,4 +35,15 @@ void t.test('a node does not recreate the folder of a deleted cluster', async (t
   rmSync(cluster, { recursive: true });
   t.equal(volumes.id, undefined);
   t.notOk(existsSync(cluster));
+});
+
+void t.test('maybeRemake gives an empty folder only to a volume that has lost its own', async (t) => {
+  const volumes = await LocalVolumes.open(t.testdir());
+  const folderOf = (name: string) => volumes.folderOf(volumeOf(name, volumes));
+  chmodSync(await folderOf('kept'), 0o700);
+  rmSync(await folderOf('lost'), { recursive: true });
+  for (const name of ['kept', 'lost', 'foreign']) await LocalVolumes.maybeRemake(volumes.folder, name);
+  t.equal(statSync(await folderOf('lost')).mode & 0o777, 0o777);
+  t.equal(statSync(await folderOf('kept')).mode & 0o777, 0o700);
+  t.notOk(existsSync(join(volumes.folder, 'foreign')));
 });

@@ -18,6 +18,11 @@ function maybeReadLink(link: string): string | undefined {
   }
 }
 
+async function makeVolumeFolder(path: string): Promise<void> {
+  await makeFolder(path);
+  await chmod(path, 0o777); // containers may run as any user
+}
+
 /**
  * The volumes of the default StorageClass.
  * The node finds them by name and not by their recorded path, because the cluster's folder may have been moved.
@@ -48,6 +53,12 @@ export class LocalVolumes {
     return new LocalVolumes(folder, own);
   }
 
+  /** Gives a volume that was made in `folder` an empty folder if its own was deleted, so that pods can mount it. */
+  static async maybeRemake(folder: string, name: string): Promise<void> {
+    const path = join(folder, name);
+    if (!existsSync(path) && existsSync(join(folder, '.made', name))) await makeVolumeFolder(path);
+  }
+
   /**
    * The id in `.made/id`; undefined while it cannot be created. It is never cached: after `.made` was deleted, the old
    * id would make every lost volume count as new.
@@ -75,8 +86,7 @@ export class LocalVolumes {
     const found = this.#folders.map((folder) => join(folder, name)).find(existsSync);
     const path = found ?? join(this.folder, name);
     if (isNew) {
-      await makeFolder(path);
-      await chmod(path, 0o777); // containers may run as any user
+      await makeVolumeFolder(path);
       await writeFile(made, '');
     } else if (found === undefined && !isSimulated) {
       const former = spec?.hostPath?.path === path ? '' : ` It was made at ${spec?.hostPath?.path}.`;
