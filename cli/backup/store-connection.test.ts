@@ -1,5 +1,8 @@
 import { join } from 'node:path';
 import t from 'tap';
+import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
+import { saveTable } from '../../cluster/state/config/machine-table.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
 import { storeAddress } from './store-connection.ts';
 
 void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', async (t) => {
@@ -13,4 +16,13 @@ void t.test('storeAddress accepts spaces between endpoints, and a scheme in capi
 
 void t.test('storeAddress refuses a password without a user', async (t) => {
   t.throws(() => storeAddress({ endpoints: 'h:1', password: 'x' }, ''), { message: /^--password needs --user$/ });
+});
+
+void t.test("storeAddress lists this machine's replica, and then those of the other machines", async (t) => {
+  const { config, dataDir } = layoutOn('b', 'A b', t.testdir({ pem: 'x' }));
+  saveTable(dataDir, config.machines!);
+  saveState(config);
+  const pem = join(dataDir, 'pem');
+  const { endpoints } = storeAddress({ cacert: pem, cert: pem, key: pem }, dataDir);
+  t.strictSame(endpoints, ['https://127.0.0.1:6464', 'https://127.0.0.1:6454']);
 });

@@ -6,7 +6,7 @@ import { pemTls } from '../../wire/grpc/tls.ts';
 import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { type Layout, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
+import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
 import { readPkiFile, refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
@@ -60,7 +60,7 @@ function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAdd
     key: given.key ?? pki('apiserver-etcd-client.key'),
   };
   const latest = (): StoreAddress => localAddress(loadState(layout.dataDir), given, user);
-  return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
+  return { endpoints: allReplicas(layout).map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Builds machine tables and status reports from a short notation, for tests of pure decision functions. */
 import type { MachineTable } from '../../state/config/machine-table.ts';
+import { parseClusterConfig } from '../../state/config/cluster-config.ts';
+import { type Layout, layoutOf } from '../../state/layout/layout.ts';
 import type { RemoteResult } from '../../link/asked.ts';
 import type { ReplicaStatus } from '../status/cluster-status.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
@@ -17,6 +19,10 @@ export function tableOf(text: string): MachineTable {
   }));
   return { id: 'id', version: 1, machines, removed: [] };
 }
+
+/** Returns the layout of machine `own` in `tableOf(text)`, with the default settings. */
+export const layoutOn = (own: string, text: string, dataDir = '/nonexistent'): Layout =>
+  layoutOf({ ...parseClusterConfig('', dataDir), dataDir, machines: { ...tableOf(text), own } });
 
 const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
   serves: { role: 'follower', apiReady: true, appliedIndex: 10 },
