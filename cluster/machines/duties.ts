@@ -13,14 +13,14 @@ import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 import type { MemberRequest } from '../plan/plan-members.ts';
-import { changeMembers, performSteps, planMemberRequest, withRun } from '../plan/run.ts';
+import { performSteps, planMemberRequest, withRun } from '../plan/run.ts';
 import { everyComponent, forgetRun } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { apiReadiness } from '../members/status/api-readiness.ts';
 import type { Host } from './admission.ts';
 import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.ts';
 import { revertToSingleMachine } from './invite.ts';
-import { optionsOfLink, removeMachine } from './remove-machine.ts';
+import { changeInLink, isLinkNeeded, optionsOfLink, removeMachine } from './remove-machine.ts';
 import { changeTable } from './stored-table.ts';
 import { nextVoterChange } from '../members/table-changes.ts';
 import { renewWorkerCertificates } from './worker-certificates.ts';
@@ -48,8 +48,7 @@ async function performMemberRequest(host: Host, wish: MemberRequest, what: strin
     turnTimeoutMs: retryMs,
     detail: (line: string) => log.info({}, line),
   };
-  if ((await planMemberRequest(host.layout(), wish, options)).length > 0)
-    await changeMembers(host.layout(), wish, options);
+  if ((await planMemberRequest(host.layout(), wish, options)).length > 0) await changeInLink(host, wish, options);
 }
 
 const chooseVoters: Duty = (host, own, log) => {
@@ -82,11 +81,11 @@ const tidyInvitations: Duty = async (host) => {
 };
 
 /** Reverts to single-machine mode once this machine has all replicas, and no other machine is left or invited. */
-const closeIfAlone: Duty = ({ layout, link }, own, log) => {
-  const isAlone = (): boolean => otherMachines(link.table).length === 0 && invitationsIn(layout().dataDir).length === 0;
-  if (!own.isFirst || own.replicas.length !== layout().config.replicas || !isAlone()) return undefined;
+const closeIfAlone: Duty = (host, own, log) => {
+  const { layout, link } = host;
+  if (!own.isFirst || own.replicas.length !== layout().config.replicas || isLinkNeeded(host)) return undefined;
   return withLock(layout(), log, (now) => {
-    if (!isAlone()) return Promise.resolve();
+    if (isLinkNeeded(host)) return Promise.resolve();
     log.info({}, 'no other machine is left or invited; closing the port');
     link.stop();
     revertToSingleMachine(now);

@@ -7,13 +7,14 @@ import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machin
 import type { Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { askLink, noLinkText } from '../link/ask-link.ts';
-import { removerOf } from '../plan/plan-members.ts';
+import { type MemberRequest, removerOf } from '../plan/plan-members.ts';
 import { changeMembers, planMemberRequest } from '../plan/run.ts';
 import type { RunOptions } from '../plan/steps/step-kind.ts';
 import { type Step, stepText } from '../plan/steps/steps.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 import type { Host } from './admission.ts';
+import { invitationsIn } from './invitations.ts';
 import { changeTable } from './stored-table.ts';
 
 const planMs = 60_000;
@@ -33,10 +34,25 @@ function removalOptions(host: Host, key: string): RunOptions {
   return optionsOfLink(host, `the removal of ${name}`);
 }
 
-/** Removes the machine with this key. It runs in the link process of a remaining machine that has a replica. */
-export async function removeMachine(host: Host, key: string): Promise<void> {
-  await changeMembers(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key));
+let changesUnderWay = 0;
+
+/** Performs a membership change in the link process, which must not end before the change has finished. */
+export async function changeInLink(host: Host, wish: MemberRequest, options: RunOptions): Promise<void> {
+  changesUnderWay++;
+  try {
+    await changeMembers(host.layout(), wish, options);
+  } finally {
+    changesUnderWay--;
+  }
 }
+
+/** A removal still needs the link after the table has changed: it deletes Nodes, releases its lease and answers. */
+export const isLinkNeeded = ({ layout, link }: Host): boolean =>
+  otherMachines(link.table).length > 0 || changesUnderWay > 0 || invitationsIn(layout().dataDir).length > 0;
+
+/** Removes the machine with this key. It runs in the link process of a remaining machine that has a replica. */
+export const removeMachine = (host: Host, key: string): Promise<void> =>
+  changeInLink(host, { do: 'remove-machine', key }, removalOptions(host, key));
 
 /** Describes the steps that `removeMachine` would take. Rejects if the removal would be refused. */
 export const describeRemoval = async (host: Host, key: string): Promise<string[]> =>
