@@ -99,7 +99,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   /** Returns the cluster if an earlier run of this command has already joined it. */
   const joinedCluster = (dataDir: string): Layout | undefined => {
     const existing = findState(dataDir);
-    if (existing !== undefined) machines.checkResumesJoin(token, existing.config, place.folder);
+    if (existing !== undefined) machines.checkResumesJoin(token, existing.config, place.folder, flags);
     return existing;
   };
   const optionsFor = (dataDir: string): machines.JoinOptions => {

@@ -4,7 +4,7 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
 import { ensurePki, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
-import { checkClock, checkRanges, joinedConfig } from '../plan/plan-join.ts';
+import { checkClock, checkRanges, checkResumesJoin, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
 import { checkLinkPort, listeningOf, machineName } from './invite.ts';
@@ -99,4 +99,14 @@ void t.test('the port for other machines must not be one that the cluster needs,
     t.throws(() => checkLinkPort({ port }, config), /needs port/);
   for (const port of [undefined, 6445, 6456, 6523]) t.doesNotThrow(() => checkLinkPort({ port }, config));
   t.end();
+});
+
+void t.test('a repeated join refuses flags that it would ignore', async (t) => {
+  const { config } = layoutIn(t.testdir(), worker.key);
+  const join = (flags: object) => () => checkResumesJoin({ key: a.key, isReplica: false }, config, '', flags);
+  t.doesNotThrow(join({}));
+  t.doesNotThrow(join({ name: 'W', nodes: 1, runtime: 'Auto' }));
+  t.throws(join({ name: 'x' }), /in the cluster as w\./);
+  t.throws(join({ nodes: 0 }), /in the cluster with --nodes 1\./);
+  t.throws(join({ runtime: 'simulated' }), /kuorum up --runtime simulated/);
 });

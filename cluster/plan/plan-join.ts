@@ -8,6 +8,7 @@ import { valuesOf, withValues } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { type MachineTable, ownMachine } from '../state/config/machine-table.ts';
 import { blocksOf } from '../state/config/network-ranges.ts';
+import { withChoices } from '../state/config/with-choices.ts';
 import type { OpeningMessage } from '../link/link.ts';
 import { checked, isCount, isMachineName, object } from '../link/shapes.ts';
 import type { Invitation, Token } from '../link/token.ts';
@@ -60,17 +61,27 @@ export function planAdmission(
   return { table: entered, used: { ...invitation, usedBy: key } };
 }
 
-/** Throws unless the data in `folder` is from an earlier attempt to join the same cluster. */
+/** Throws unless the data in `folder` is from an earlier attempt to join the same cluster with the same `flags`. */
 export function checkResumesJoin(
   token: Pick<Token, 'key' | 'isReplica'>,
   existing: ClusterConfig,
   folder: string,
+  flags: { readonly name?: string | undefined; readonly nodes?: number; readonly runtime?: string } = {},
 ): void {
   const table = existing.machines;
   const own = table && ownMachine(table);
   if (own && own.key !== token.key && table.machines.some(({ key }) => key === token.key)) {
-    if (!token.isReplica || own.replicas.length > 0) return;
-    throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
+    const { name = own.name, nodes = own.nodes.length, runtime } = flags;
+    if (runtime && withChoices(existing, { runtime }, 'flags', false).nodes.runtime !== existing.nodes.runtime)
+      throw new UserError(
+        `this machine has already joined. Run \`kuorum down\` and \`kuorum up --runtime ${runtime}\``,
+      );
+    const how =
+      (token.isReplica && own.replicas.length === 0 && 'without a replica') ||
+      (name.toLowerCase() !== own.name && `as ${own.name}`) ||
+      (nodes !== own.nodes.length && `with --nodes ${own.nodes.length}`);
+    if (how === false) return;
+    throw new UserError(`this machine is in the cluster ${how}. Run \`kuorum leave\`, and then join again`);
   }
   if (own?.key === token.key)
     throw new UserError('this machine created the invitation. Run the command on the other machine');
