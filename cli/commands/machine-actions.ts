@@ -136,6 +136,8 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   print(`  ${pc.cyan(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`)}`);
 }
 
+const lossStep = (claim: string): string => `lose the volume of ${claim}`;
+
 function printLostClaims(claims: readonly string[]): void {
   if (claims.length === 0) return;
   print(
@@ -147,8 +149,8 @@ export async function remove(dataDir: string, name: string, { dryRun }: RemovalF
   const layout = loadState(dataDir);
   reportLongWaits();
   const { gone, steps } = await machines.planRemoval(layout, name);
-  if (dryRun === true) return printDryRun(steps.map(stepText));
-  const claims = await machines.claimsOn(layout, name.toLowerCase());
+  const claims = await machines.claimsOn(layout, gone.name);
+  if (dryRun === true) return printDryRun([...steps.map(stepText), ...claims.map(lossStep)]);
   await withRun(layout, { say: print }, (run) => performSteps(steps, run));
   const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
   print(
@@ -186,9 +188,10 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   const own = layout.config.machines && ownMachine(layout.config.machines);
   reportLongWaits();
   const steps = await machines.planLeave(layout);
-  if (flags.dryRun === true) return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data']);
   const claims = own ? await machines.claimsOn(layout, own.name) : [];
   const loss = claims.length > 0 ? `the volumes of ${claims.join(', ')}` : "this machine's data";
+  if (flags.dryRun === true)
+    return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data', ...claims.map(lossStep)]);
   if (flags.yes !== true && own) {
     if (!canAsk()) throw new UserError(`leaving deletes ${loss}. Add --yes to confirm that`);
     const answer = await ask(`Leave the cluster ${layout.config.name}, and delete ${loss}? [y/N] `);

@@ -177,6 +177,8 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
     a.changeAddress('198.51.100.21');
     t.match(await a.until(get('a', 'b:8080/cgi-bin/me'), /\d/), /^10\./);
     await d.ok('kuorum leave --yes');
+    t.match(await a.ok('kuorum machine remove c --dry-run'), /lose the volume of default\/data$/m);
+    t.match(await c.ok('kuorum leave --dry-run'), /lose the volume of default\/data$/m);
     t.match((await c.run('kuorum leave')).stderr, /leaving deletes the volumes of default\/data\./);
   });
 
