@@ -18,6 +18,8 @@ export async function copyRestoredVolumes(
   layout: Layout,
   copied: (from: string, ms: number) => void,
 ): Promise<void> {
+  // the first start has copied them. Now, other folders may hold the live volumes of machines that share this disk
+  if (layout.config.machines !== undefined) return;
   const folder = layout.volumesDir;
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
     const name = metadata?.name ?? '';
