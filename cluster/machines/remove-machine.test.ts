@@ -1,5 +1,6 @@
 import t from 'tap';
 import { layoutOn } from '../members/testing/made-up-machines.ts';
+import { checkSameCluster } from '../state/layout/state.ts';
 import type { Host } from './admission.ts';
 import { isLinkNeeded, removeMachine } from './remove-machine.ts';
 
@@ -10,4 +11,14 @@ void t.test('the last machine keeps its link until a removal has ended, even wit
   t.equal(isLinkNeeded(host), true);
   await t.rejects(removal);
   t.equal(isLinkNeeded(host), false);
+});
+
+void t.test('a refused resize names the values to keep, and says when a lone machine can resize again', async (t) => {
+  const resize = (text: string) => () => {
+    const layout = layoutOn('a', text);
+    checkSameCluster(layout, { ...layout.config, replicas: 5 });
+  };
+  t.throws(resize('A B'), /Keep `replicas: 3` and `nodes.count: 2`.*--nodes value$/);
+  t.throws(resize('AAA'), /until its invitations expire/);
+  t.throws(resize('A'), /until you restore its backup/);
 });

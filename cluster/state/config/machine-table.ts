@@ -90,13 +90,15 @@ export function isMajority({ machines }: MachineTable, some: (machine: Machine) 
 
 /** Throws if the cluster has a table of machines. For commands that work only on a single-machine cluster. */
 export function refuseOnMachines(
-  { machines }: { readonly machines?: Machines | undefined },
+  { machines, replicas }: { readonly machines?: Machines | undefined; readonly replicas: number },
   what: string,
   advice: string,
 ): void {
   if (machines === undefined) return;
-  const isAlone = otherMachines(machines).length === 0 && ownMachine(machines)?.isFirst === true;
-  const alone = isAlone ? '. Without other machines, the cluster counts as such until its invitations expire' : '';
+  const own = ownMachine(machines);
+  const reverts = own?.isFirst === true && own.replicas.length === replicas;
+  const until = reverts ? 'its invitations expire, even used ones' : 'you restore its backup into a new cluster';
+  const alone = otherMachines(machines).length > 0 ? '' : `. With one machine, it counts as such until ${until}`;
   throw new UserError(`${what} does not work on a cluster of several machines. ${advice}${alone}`);
 }
 
