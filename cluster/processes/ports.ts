@@ -64,7 +64,7 @@ export function portAdvice(layout: Layout, taken: readonly TakenPort[], hasData:
   const owners = ownersText(taken);
   const stop = `top that program${owners === '' ? '' : `: ${owners}`}`;
   const { port } = layout.config;
-  const last = port + 10 * layout.replicas.length + 2;
+  const last = Math.max(...allReplicas(layout).map(({ peerPort }) => peerPort));
   return hasData
     ? `This cluster already has data, so its ports (${port} to ${last}) cannot change: s${stop}`
     : `Choose another port (\`--port 0\` finds free ones), or s${stop}`;
