@@ -4,7 +4,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { entriesForNewCluster } from './force-new-cluster.ts';
-import { bestSurvivor, forceNewCluster, readSurvivor } from './member.ts';
+import { bestSurvivor, forceNewCluster, readSurvivor, startEtcdMember } from './member.ts';
 import type { Survivor } from './member.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { decodeConfChange } from '../../../raft/core/conf-change-codec.ts';
@@ -148,7 +148,10 @@ void t.test('--force-new-cluster makes a single-member cluster, and may stay set
   await client(0).call('KV/Put', { key: bytes('k'), value: bytes('1') });
   await cluster.settled();
   await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));
-  cluster.change(1, { forceNewCluster: true });
+  const { name, dataDir, initialAdvertisePeerUrls } = cluster.optionsOf(1);
+  await t.rejects(startEtcdMember({ ...cluster.optionsOf(0), dataDir, forceNewCluster: true }), /holds data of member/);
+  t.equal((await readSurvivor(dataDir, silentLog)).members.size, 3, 'a refused start removes no member');
+  cluster.change(1, { forceNewCluster: true, initialCluster: { [name]: initialAdvertisePeerUrls } });
   for (const _ of [1, 2]) {
     const member = await cluster.startMember(1);
     await cluster.leader();

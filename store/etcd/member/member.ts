@@ -7,7 +7,8 @@ import { systemMemberPlatform } from './member-platform.ts';
 import type { MemberPlatform } from './member-platform.ts';
 import { openMember } from './open-member.ts';
 import type { EtcdMember } from './etcd-member.ts';
-import { holdsMember } from './survivor.ts';
+import { holdsMember, readSurvivor } from './survivor.ts';
+import { checkOwner } from '../peers/member-identity.ts';
 
 export type { EtcdMemberOptions } from '../options/member-options.ts';
 export type { EtcdMember } from './etcd-member.ts';
@@ -30,17 +31,26 @@ async function openStamped(dataDir: string, openBackend: () => Promise<Backend>)
   }
 }
 
+/** Removes the other members. Like etcd, it ignores the initial cluster, which often names only the survivor. */
+async function continueAlone(given: EtcdMemberOptions): Promise<EtcdMemberOptions> {
+  const options = { ...given, initialClusterState: 'existing' as const };
+  const survivor = await readSurvivor(options.dataDir, options.log);
+  checkOwner(options, survivor, survivor.members); // check first, because the removals cannot be undone
+  await forceNewCluster(options.dataDir, options.log);
+  return options;
+}
+
 /**
  * Starts a member of a store cluster in this process: Raft, the store, and the etcd v3 API on the client URLs. Pass a
  * `platform` to inject faults.
  */
 export async function startEtcdMember(
-  options: EtcdMemberOptions,
+  given: EtcdMemberOptions,
   platform: MemberPlatform = systemMemberPlatform,
 ): Promise<EtcdMember> {
-  const { dataDir, forceNewCluster: alone = false, log } = options;
+  const { dataDir, log } = given;
   checkDataVersion(dataDir);
-  if (alone && holdsMember(dataDir)) await forceNewCluster(dataDir, log);
+  const options = given.forceNewCluster && holdsMember(dataDir) ? await continueAlone(given) : given;
   const stamping: MemberPlatform = {
     ...platform,
     openBackend: (dir) => openStamped(dataDir, () => platform.openBackend(dir, log)),
