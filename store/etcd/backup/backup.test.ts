@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -151,6 +151,17 @@ void t.test('a restore fills an existing directory in place, also after an inter
     const content = (await readdir(dataDir)).filter((name) => name !== 'lost+found');
     t.strictSame(content.sort(), ['store', 'version.json']);
   }
+  const dataDir = `${options.dataDir}-new`;
+  const failing = restoreBackup({
+    file,
+    dataDir,
+    bootstrap: bootstrapOf(options),
+    get salt(): string {
+      throw new Error(`marked: ${existsSync(join(dataDir, 'kuorum.restoring'))}`);
+    },
+  });
+  await t.rejects(failing, { message: /^marked: true$/ }, 'a new directory is marked as unfinished meanwhile');
+  t.notOk(existsSync(dataDir), 'and removed after a failure');
 });
 
 void t.test('restoring a damaged backup fails with the file name and offset, and leaves no files', async (t) => {

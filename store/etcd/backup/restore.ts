@@ -1,9 +1,10 @@
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
-import { hasContent, moveContentUp, moveFolder, restoringName } from '../../../base/files/data-folder.ts';
+import { rm, rmdir } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { hasContent, moveContentUp, restoringName } from '../../../base/files/data-folder.ts';
+import { syncToDisk } from '../../../base/files/write-whole.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
@@ -171,13 +172,13 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 /**
  * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The cluster
  * ID depends on the file, so members of the old cluster, or of a cluster restored from another file, cannot join by
- * mistake. The directory is built under a temporary name, and renamed when it is complete. An existing directory is
- * filled from within: it keeps its owner, and its parent may be read-only or on a smaller disk.
+ * mistake. The data is built in a subfolder, so a member refuses to start after an interrupted restore, and an existing
+ * directory keeps its owner and its disk.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);
   const exists = existsSync(dataDir);
-  const temporary = exists ? join(dataDir, restoringName) : `${dataDir}.restoring`;
+  const temporary = join(dataDir, restoringName);
   if (hasContent(dataDir, restoringName))
     throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
   const checkHash = options.skipHashCheck !== true;
@@ -186,11 +187,12 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
     await rm(temporary, { recursive: true, force: true });
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
-    if (exists) moveContentUp(temporary);
-    else moveFolder(temporary, dataDir);
+    moveContentUp(temporary);
+    if (!exists) syncToDisk(dirname(dataDir));
     return restored;
   } catch (error) {
     await rm(temporary, { recursive: true, force: true });
+    if (!exists) await rmdir(dataDir).catch(() => {}); // its creation may be what failed
     throw error;
   } finally {
     backup.close();
