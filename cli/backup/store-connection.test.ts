@@ -1,3 +1,4 @@
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
@@ -25,4 +26,13 @@ void t.test("storeAddress lists this machine's replica, and then those of the ot
   const pem = join(dataDir, 'pem');
   const { endpoints } = storeAddress({ cacert: pem, cert: pem, key: pem }, dataDir);
   t.strictSame(endpoints, ['https://127.0.0.1:6464', 'https://127.0.0.1:6454']);
+});
+
+void t.test('the latest address has renewed certificates', async (t) => {
+  const cacert = join(t.testdir({ 'ca.crt': 'old' }), 'ca.crt');
+  const address = storeAddress({ endpoints: 'h:1', cacert }, '');
+  rmSync(cacert);
+  t.equal(address.latest?.().tls.ca, 'old');
+  writeFileSync(cacert, 'new');
+  t.equal(address.latest?.().tls.ca, 'new');
 });

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/abort.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -20,7 +21,7 @@ export interface StoreAddress {
   readonly user?: { readonly name: string; readonly password: string };
   /** true if the endpoints are the replicas of a local cluster that `kuorum up` created */
   readonly isLocal?: boolean;
-  /** reads a local cluster's current replicas and certificates; throws if the cluster is gone */
+  /** reads the current certificates, and a local cluster's current replicas; throws if that cluster is gone */
   readonly latest?: () => StoreAddress;
 }
 
@@ -63,6 +64,10 @@ function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAdd
   return { endpoints: allReplicas(layout).map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
 }
 
+/** False for a deleted file, and for a pipe, which can be read only once. */
+const canReread = (path?: string): boolean =>
+  path === undefined || statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+
 /**
  * Returns the address from `--endpoints`. Without that flag, returns the address and certificates of the cluster in
  * `dataDir`, or etcd's default address if there is no such cluster.
@@ -79,7 +84,11 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
       .map((endpoint) => endpoint.trim().replace(/^https?:/i, (scheme) => scheme.toLowerCase()))
       .filter((endpoint) => endpoint !== '');
     if (named.length === 0) throw new UserError('--endpoints is empty; name at least one client URL');
-    return { endpoints: named, tls: given, user };
+    const address = { endpoints: named, tls: given, user };
+    return {
+      ...address,
+      latest: () => ([cacert, cert, key].every(canReread) ? storeAddress(options, dataDir) : address),
+    };
   }
   const layout = findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
