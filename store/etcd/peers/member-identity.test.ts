@@ -210,3 +210,18 @@ void t.test('checkOwner refuses a joined member only with both the name and the 
   t.doesNotThrow(check('m1', peerUrls[0]!), 'a new name');
   t.doesNotThrow(check('m0', peerUrls[1]!), 'the URL of a member that was removed while this one was down');
 });
+
+void t.test('identifyMember accepts an initial cluster that was updated to the current members', async (t) => {
+  const backend = new MemoryBackend();
+  const start = (more = {}) =>
+    identifyMember({ options: optionsOf(0, more), backend, callPeer: undefined, clock: new TestClock() });
+  const add = (id: string, place: number) =>
+    backend.write([{ key: namedKey('m', id), value: jsonValue({ peerUrls: [peerUrls[place]] }) }]);
+  const { memberId, clusterId } = await start({ initialCluster: { m0: [peerUrls[0]] } });
+  await add(memberId, 0);
+  await add('second', 1);
+  await t.rejects(start(), /holds data of cluster/);
+  await add('third', 2);
+  t.hasStrict(await start(), { memberId, clusterId, restoredFor: undefined });
+  await t.rejects(start({ initialClusterToken: 'another' }), /holds data of cluster/);
+});

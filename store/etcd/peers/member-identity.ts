@@ -110,6 +110,14 @@ async function readKnownIds(backend: Backend): Promise<KnownIds> {
   return ids;
 }
 
+async function readPeerUrls(backend: Backend): Promise<(readonly string[])[]> {
+  const urls: (readonly string[])[] = [];
+  for await (const batch of backend.entries(rangeOf(prefixes.member))) {
+    urls.push(...batch.map((entry) => parseJson<MemberRecord>(entry.value).peerUrls));
+  }
+  return urls;
+}
+
 /**
  * Returns the identity found in the data directory, with `restoredFor` set if the cluster was restored. Refuses
  * another cluster's data. It does not check which member the data belongs to, because only the store shows
@@ -121,9 +129,12 @@ async function checkFound(
   { options, backend }: IdentityParts,
 ): Promise<Identity> {
   if (joins(options) || found.clusterId === bootstrap.clusterId) return found;
-  if (isOfCluster(found, await readKnownIds(backend), bootstrap)) {
-    return { ...found, restoredFor: bootstrap.clusterId };
-  }
+  const known = await readKnownIds(backend);
+  if (isOfCluster(found, known, bootstrap)) return { ...found, restoredFor: bootstrap.clusterId };
+  // operators update --initial-cluster after member changes. One known id shows that the token is still the same
+  const hasSameToken = options.founders === undefined && [...bootstrap.members.keys()].some((id) => known.has(id));
+  const listed = Object.values(options.initialCluster).flat();
+  if (hasSameToken && sameUrls(listed, (await readPeerUrls(backend)).flat())) return found;
   throw new Error(
     `${options.dataDir} holds data of cluster ${found.clusterId}, and the flags describe cluster ${bootstrap.clusterId}: ` +
       'use the right data directory or an empty one, the --initial-cluster that the data was created with, ' +
@@ -288,11 +299,7 @@ export async function withKnownUrls({ options, backend, addresses }: IdentityPar
   const value = await backend.get(identityKey);
   if (value === undefined || joins(options)) return own;
   if (bootstrapOf(own).clusterId === parseJson<Identity>(value).clusterId) return own;
-  const known: (readonly string[])[] = [];
-  for await (const batch of backend.entries(rangeOf(prefixes.member))) {
-    known.push(...batch.map((entry) => parseJson<MemberRecord>(entry.value).peerUrls));
-  }
-  return addresses.described(own, known);
+  return addresses.described(own, await readPeerUrls(backend));
 }
 
 /** Determines and stores this member's identity. Refuses data of another cluster and of removed members. */
