@@ -225,3 +225,15 @@ void t.test('identifyMember accepts an initial cluster that was updated to the c
   t.hasStrict(await start(), { memberId, clusterId, restoredFor: undefined });
   await t.rejects(start({ initialClusterToken: 'another' }), /holds data of cluster/);
 });
+
+void t.test('a member that cannot join names the error of each peer', async (t) => {
+  const clock = new TestClock();
+  const ticking = setInterval(() => clock.advance(1000), 1);
+  t.teardown(() => clearInterval(ticking));
+  const options = optionsOf(0, { initialClusterState: 'existing' });
+  const callPeer = () => Promise.reject(new Error('unknown CA'));
+  await t.rejects(
+    identifyMember({ options, backend: new MemoryBackend(), callPeer, clock }),
+    /:1001: unknown CA; .*:1002: unknown CA$/,
+  );
+});

@@ -163,16 +163,24 @@ export function checkOwner(
   );
 }
 
+/** Collects the last error of each peer URL. */
+type Causes = Map<string, string>;
+
 /**
  * Asks a peer about its cluster. Returns undefined if the peer is down or still starting. Retries if the peer is slow.
  */
-async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
+async function infoFrom(
+  peerUrls: readonly string[],
+  callPeer: CallPeer,
+  causes?: Causes,
+): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {
     let slow = false;
     for (const url of peerUrls) {
       try {
         return (await callPeer(url, membersPath, {}, askTimeoutMs)) as ClusterInfo;
       } catch (error) {
+        causes?.set(url, `${url}: ${messageOf(error)}`);
         slow ||= error instanceof GrpcError && error.code === grpcCode.deadlineExceeded;
       }
     }
@@ -196,10 +204,10 @@ export async function refuseIfRemoved(
 }
 
 /** Asks the other members of the initial cluster, and returns the responses that arrive. */
-async function askOthers({ options, callPeer }: IdentityParts): Promise<ClusterInfo[]> {
+async function askOthers({ options, callPeer }: IdentityParts, causes?: Causes): Promise<ClusterInfo[]> {
   if (callPeer === undefined) return [];
   const others = Object.entries(options.initialCluster).filter(([name]) => name !== options.name);
-  const answers = await Promise.all(others.map(([, urls]) => infoFrom(urls, callPeer)));
+  const answers = await Promise.all(others.map(([, urls]) => infoFrom(urls, callPeer, causes)));
   return answers.filter((info) => info !== undefined);
 }
 
@@ -256,10 +264,12 @@ function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, 
 async function fetchIdentity(parts: IdentityParts): Promise<Identity> {
   const { options, clock, addresses } = parts;
   let trouble: unknown;
+  const causes = new Map<string, string>();
   for (let attempt = 0; attempt < joinAttempts; attempt++) {
     if (attempt > 0) await sleep(joinPauseMs, clock);
-    const infos = await askOthers(parts);
-    trouble = infos.length > 0 ? trouble : new Error('could not retrieve cluster information from the given URLs');
+    const infos = await askOthers(parts, causes);
+    if (infos.length === 0)
+      trouble = ['could not retrieve cluster information from the given URLs', ...causes.values()].join('; ');
     for (const info of infos) {
       try {
         const { clusterId, restoredFor, members: joined } = info;
