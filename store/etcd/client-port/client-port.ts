@@ -1,3 +1,4 @@
+import { nextTurn } from '../../../base/time/slices.ts';
 import type { GrpcServer, GrpcServerOptions } from '../../../wire/grpc/server.ts';
 import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
 import { clientMethods } from '../services/client-methods.ts';
@@ -49,6 +50,7 @@ export async function openClientPort(
   const shared = { ...(clientTls && { tls: clientTls }), onRefused, onOverload };
   const servers: GrpcServer[] = [];
   const close = async (graceMs: number): Promise<void> => {
+    if (graceMs > 0) await nextTurn(context.clock); // lets the gateway's streams send their last line
     await Promise.all(servers.map((server) => server.close(graceMs)));
   };
   try {

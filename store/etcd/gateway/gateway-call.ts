@@ -28,6 +28,10 @@ export class GatewayCall implements CallContext {
     this.#stopClock = clock.after(timeoutMs, () => this.#abort.abort(late));
   }
 
+  cancel(reason: Error): void {
+    this.#abort.abort(reason);
+  }
+
   get signal(): AbortSignal {
     return this.#abort.signal;
   }

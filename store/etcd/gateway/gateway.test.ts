@@ -299,3 +299,11 @@ void t.test('the token can be sent as Grpc-Metadata-Authorization; a refused str
   t.strictSame(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
   t.strictSame(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
 });
+
+void t.test('a stopping member ends a watch with the error Unavailable', async (t) => {
+  const stopping = await TestCluster.start(1);
+  const body = JSON.stringify({ create_request: { key: base64('a') } });
+  const response = await fetch(`${stopping.clientUrl(0)}/v3/watch`, { method: 'POST', body });
+  const [text] = await Promise.all([response.text(), stopping.stop()]);
+  t.match(text, /\n{"error":{"code":14,"message":"etcdserver: server stopped"}}\n$/);
+});

@@ -14,6 +14,8 @@ import type {
 import { messageFromJson } from '../../../wire/proto/from-json.ts';
 import { jsonPieces } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../state-machine/command.ts';
+import { etcdError } from '../state-machine/errors.ts';
+import { servingStatus } from '../driver/serving-status.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
 import { GatewayCall, GatewayStream } from './gateway-call.ts';
 import { responseBody } from './response-body.ts';
@@ -24,7 +26,7 @@ export interface GatewayOptions {
   readonly methods: readonly Method[];
   /** the size limit of a request, measured in its protobuf encoding */
   readonly maxRequestBytes: number;
-  readonly context: Pick<MemberContext, 'auth' | 'clock'>;
+  readonly context: Pick<MemberContext, 'auth' | 'clock' | 'serving'>;
 }
 
 /** the size limit is multiplied by this for JSON, which adds base64, field names and white space */
@@ -150,7 +152,7 @@ async function streamAnswer(
   route: Route,
   method: StreamMethod<unknown, unknown>,
   request: HttpRequest,
-  clock: Clock,
+  { clock, serving }: GatewayOptions['context'],
 ): Promise<HttpAnswer> {
   const lines = new MessageQueue<Uint8Array>();
   const write = (line: string): void => {
@@ -178,6 +180,7 @@ async function streamAnswer(
     drained: () => lines.drained(),
   });
   const over = stream.untilOver();
+  const unsubscribe = serving.onChange(() => stream.cancel(etcdError('stopped')));
   let failure: unknown;
   const finish = (error: unknown): void => {
     if (begun) write(JSON.stringify({ error: gatewayStatus(error) }));
@@ -185,10 +188,12 @@ async function streamAnswer(
   };
   const served = async (): Promise<void> => {
     try {
+      if (serving.get('') !== servingStatus.serving) throw etcdError('stopped');
       await Promise.race([method.handle(stream), over.promise]);
     } catch (error) {
       finish(error);
     }
+    unsubscribe();
     over.stop();
     lines.end();
     onBegun();
@@ -220,7 +225,7 @@ export function gateway(options: GatewayOptions): HttpHandler {
       const { method } = route;
       return method.kind === 'unary'
         ? await unaryAnswer(route, method, request, options.context.clock)
-        : await streamAnswer(route, method, request, options.context.clock);
+        : await streamAnswer(route, method, request, options.context);
     } catch (error) {
       return errorAnswer(error);
     }
