@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { latin1Of } from '../../../base/text/latin1.ts';
 import { createReadStream, statSync } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BoltFile } from '../../bolt/bolt-file.ts';
@@ -15,6 +16,7 @@ class BackupError extends Error {
   override name = 'BackupError';
 }
 
+const gzipMagic = Buffer.from([0x1f, 0x8b]);
 const hashBytes = 32;
 const sectorBytes = 512;
 const readBytes = 1024 * 1024;
@@ -66,6 +68,11 @@ export class BackupFile {
    */
   static async open(file: string, { needsHash = true, checkHash = true } = {}): Promise<BackupFile> {
     const { size } = statSync(file);
+    if (size > 0 && gzipMagic.equals(await buffer(createReadStream(file, { end: gzipMagic.length - 1 })))) {
+      throw new BackupError(
+        `${file} is a gzip file. Unpack a backup with gunzip; open a recording with \`kuorum replay\``,
+      );
+    }
     if (!hasHash(size) && needsHash && checkHash) {
       throw new BackupError(
         `${file} has no SHA-256 at its end (${size} bytes): it is compressed, was cut off, or was copied from a data directory; ` +

@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BackupFile } from './backup-file.ts';
@@ -194,6 +195,9 @@ void t.test('restoring a damaged backup fails with the file name and offset, and
   });
   await t.rejects(restore(sound.subarray(0, -100)), { message: /has no SHA-256 at its end/ });
   await t.rejects(restore(sound.subarray(0, -32)), { message: /--skip-hash-check/ });
+  for (const skipHashCheck of [false, true]) {
+    await t.rejects(restore(gzipSync(sound), { skipHashCheck }), { message: /is a gzip file.*kuorum replay/ });
+  }
   await t.rejects(restore(Buffer.alloc(5000 + 152, 'x'), {}), { message: /not a bbolt database/ });
   t.strictSame(await readdir(directory), ['backup.db']);
   await restore(sound.subarray(0, -32), { skipHashCheck: true });
