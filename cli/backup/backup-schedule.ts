@@ -1,3 +1,4 @@
+import { counted } from '../../base/text/counted.ts';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { finalNameOf, newPartOf, removeDeadParts } from '../../base/files/part-file.ts';
@@ -122,7 +123,7 @@ const say = (text: string): void => print(`${rfc3339(systemClock.nowMs())} ${tex
 function report({ file, status, removed, ahead }: Backup, ms: number): void {
   const { revision, totalKey, totalSize } = status;
   const gone = removed.length === 0 ? '' : `; removed ${removed.join(', ')}`;
-  const content = `revision ${revision}, ${totalKey} keys, ${sizeText(totalSize)}`;
+  const content = `revision ${revision}, ${counted(totalKey, 'key')}, ${sizeText(totalSize)}`;
   say(`${file}: ${content}; verified; ${(ms / 1000).toFixed(1)} s${gone}`);
   if (ahead.length === 0) return;
   process.stderr.write(

@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counted.ts';
 import type { Entry } from '../../../raft/core/types.ts';
 import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
@@ -95,8 +96,8 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
     const span = first === undefined ? 'it has no applied entries' : `entries ${first} to ${last} left nothing`;
     return { text: `${begins}${span} to compare`, faults: [], compared: false };
   }
-  const revisions = history === undefined ? '' : `, ${history.revisions} revisions one by one`;
-  const text = `entries ${first} to ${last} compared by the last values of ${keys} keys${revisions}`;
+  const revisions = history === undefined ? '' : `, ${counted(history.revisions, 'revision')} one by one`;
+  const text = `entries ${first} to ${last} compared by the last values of ${counted(keys, 'key')}${revisions}`;
   return { text: begins + text, faults: found, compared: true };
 }
 

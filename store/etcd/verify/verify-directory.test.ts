@@ -77,8 +77,8 @@ void t.test('verifying an intact member reads its log and its store, and changes
   t.strictSame(faults, []);
   const text = lines.join('\n');
   t.match(text, /^written by kuorum \d/);
-  t.match(text, /^log: 1 segments, entries 2 to \d+ \(after 1\), last of term \d+/m);
-  t.match(text, /^store: revision 87, compacted at 22, 19 keys in \d+ records, 2 leases, 1 members/m);
+  t.match(text, /^log: 1 segment, entries 2 to \d+ \(after 1\), last of term \d+/m);
+  t.match(text, /^store: revision 87, compacted at 22, 19 keys in \d+ records, 2 leases, 1 member;/m);
   t.match(text, /^log against store: all \d+ entries replayed and compared$/m);
   t.strictSame(listing(dataDir), before);
   mkdirSync(join(dataDir, '.verify-left-by-one-that-was-killed'));
@@ -251,7 +251,7 @@ void t.test(
     await member.stop();
     const { faults, lines } = await verifyDirectory(one!.dataDir, 'member');
     t.strictSame(faults, []);
-    t.match(lines.join('\n'), /compared by the last values of 1 keys/);
+    t.match(lines.join('\n'), /compared by the last values of 1 key\b/);
     t.ok(existsSync(join(one!.dataDir, 'raft')));
   },
 );

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { counted } from '../../../base/text/counted.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { checkRaft } from '../../../raft/runtime/log/check-raft.ts';
 import type { RaftReport } from '../../../raft/runtime/log/check-raft.ts';
@@ -50,7 +51,7 @@ function raftLines({ metadata, log, segments, snapshots, notes }: RaftReport): s
     const { entries, hardState, lastIndex, lastTerm, mark } = log;
     const span = entries.length === 0 ? 'no entries' : `entries ${entries[0]!.index} to ${lastIndex}`;
     lines.push(
-      `log: ${segments} segments, ${span} (after ${mark.logStart.index}), last of term ${lastTerm}, ` +
+      `log: ${counted(segments, 'segment')}, ${span} (after ${mark.logStart.index}), last of term ${lastTerm}, ` +
         `known to be committed up to ${hardState.commit}; every checksum read`,
     );
   }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { counted } from '../../../base/text/counted.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { isAccessError } from '../../../raft/runtime/disk/disk-error.ts';
 import { checkLevelFiles } from '../../backend/level-files/check-level-files.ts';
@@ -71,8 +72,8 @@ async function checkContent(directory: string, backend: Backend): Promise<StoreR
   const compacted = mvcc.compactRevision > 0 ? `compacted at ${mvcc.compactRevision}, ` : '';
   const lines = [
     ...(removed ? ['the member knows that it was removed from its cluster'] : []),
-    `store: revision ${mvcc.revision}, ${compacted}${mvcc.keyCount} keys in ${records} records, ${mvcc.leases.size} leases, ` +
-      `${members.size} members; entries up to ${appliedIndex} applied`,
+    `store: revision ${mvcc.revision}, ${compacted}${counted(mvcc.keyCount, 'key')} in ${counted(records, 'record')}, ${counted(mvcc.leases.size, 'lease')}, ` +
+      `${counted(members.size, 'member')}; entries up to ${appliedIndex} applied`,
   ];
   const missingIdentity = identity === undefined ? [{ file: directory, what: 'the store has no member ID' }] : [];
   return { lines, faults: [...missingIdentity, ...faults], identity, removed, state };
