@@ -14,6 +14,7 @@ void t.test("linkWalDir protects another member's log, and changes nothing when 
   t.throws(() => linkWalDir(at('copy'), at('log')), { message: /log is not empty either/ });
   t.throws(() => linkWalDir(at('copy'), at('empty')), { message: /First move its files/ });
   t.throws(() => linkWalDir(at('second'), at('log')), { name: 'UserError', message: /which holds the log of .*first/ });
+  t.throws(() => linkWalDir(at('first'), at('empty')), { message: /another cluster, delete the link/ });
   t.notOk(existsSync(at('second')));
 
   rmSync(at('log', '1.wal'));

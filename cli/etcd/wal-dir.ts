@@ -32,7 +32,7 @@ export function linkWalDir(dataDir: string, walDir: string): void {
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);
   if (target !== (existsSync(wanted) ? realpathSync(wanted) : wanted)) {
     throw new UserError(
-      `--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}. If you have moved the log, delete the link ${inside}`,
+      `--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}. If you have moved the log, or it belongs to another cluster, delete the link ${inside}`,
     );
   }
 }

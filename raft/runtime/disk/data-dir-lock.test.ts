@@ -18,7 +18,7 @@ void t.test('locking a data directory that is in use fails with an error that na
   await t.rejects(lockDataDir(dir), {
     name: 'DataDirLockedError',
     pid: process.pid,
-    message: new RegExp(`${dir} is in use by process ${process.pid}`),
+    message: new RegExp(`${dir} is in use by process ${process.pid}.*only a copy`),
   });
   await lock.release();
   await (await lockDataDir(dir)).release();

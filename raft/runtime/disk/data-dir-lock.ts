@@ -15,7 +15,8 @@ export class DataDirLockedError extends Error {
   constructor(dir: string, pid: number) {
     super(
       `data directory ${dir} is in use by process ${pid}${pid === process.pid ? ' (this one)' : ''}. ` +
-        'Stop that process, or name another data directory: two members must never share one.',
+        'Stop that process, or name another data directory: two members must never share one. ' +
+        'If this directory is only a copy of the one in use, delete its files lock.*',
     );
     this.pid = pid;
   }
