@@ -28,7 +28,7 @@ const stamps = [
   'node/kubelet/history/',
   'node/kubelet/housekeeping/log-rotation.ts',
   'node/kubelet/kubelet-reports.ts',
-  'node/kubelet/kubelet.ts',
+  'node/kubelet/node-kubelet.ts',
   'node/kubelet/server/',
   'node/kubelet/stats/',
   'node/proxy/service-proxy.ts',

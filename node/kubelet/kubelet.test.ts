@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
@@ -6,6 +9,8 @@ import { systemClock } from '../../base/clock.ts';
 import { version } from '../../base/version.ts';
 import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
+import { within } from '../../testing/within.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { createCriClient } from '../cri/client.ts';
 import { ProbeManager } from './probes/probe-manager.ts';
@@ -388,4 +393,21 @@ void t.test('only the last two runs of a container keep their logs and terminati
   }
   await eventually('the oldest logs are gone', () => holds(logs, '1.log 2.log'));
   await eventually('the oldest message is gone', () => holds(messages, '1 2'));
+});
+
+void t.test('a kubelet stops although the API server never answers its heartbeat', async (t) => {
+  const silent = createServer(({ url = '' }, response) => {
+    if (url.startsWith('/api/v1/nodes')) response.end('{"metadata":{"name":"n1"}}');
+    else if (url.includes('/leases')) silent.emit('heartbeat');
+  }).listen(0, '127.0.0.1');
+  await once(silent, 'listening');
+  const client = createKubeClient({ servers: [`http://127.0.0.1:${(silent.address() as AddressInfo).port}`] });
+  t.teardown(async () => {
+    await client.close();
+    silent.close().closeAllConnections();
+  });
+  const asked = once(silent, 'heartbeat');
+  const { kubelet } = await startNode(t, { client });
+  await asked;
+  await t.resolves(within(kubelet.stop(), 'the kubelet to stop', 20_000));
 });

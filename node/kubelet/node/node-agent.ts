@@ -127,6 +127,7 @@ export class NodeAgent {
       try {
         await action();
       } catch (error) {
+        if (signal.aborted) return;
         log.warn({ error: messageOf(error) }, "could not update the node's heartbeat; trying again");
         await sleep(Math.min(periodMs, retryMsAfterFailure), clock, signal).catch(() => {});
         continue;
