@@ -1,5 +1,7 @@
+import type { Command } from 'commander';
 import { UserError } from '../base/user-error.ts';
 import { readableErrorText } from '../cluster/process.ts';
+import { clusterReminder } from './choice/cluster-reminder.ts';
 import { createProgram } from './program.ts';
 
 /** Node.js exits with 0 when its event loop runs empty, even if the command still awaits a promise. */
@@ -16,13 +18,16 @@ async function failIfUnfinished(command: Promise<unknown>): Promise<void> {
 
 /** Runs the command line. */
 export async function main(argv: readonly string[]): Promise<void> {
+  let chosen: Command | undefined;
   try {
-    await failIfUnfinished(createProgram().parseAsync([...argv]));
+    const program = createProgram().hook('preAction', (_, command) => void (chosen = command));
+    await failIfUnfinished(program.parseAsync([...argv]));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
     const { flushLogs } = await import('../base/log.ts'); // loaded late, because many commands never log
     await flushLogs();
-    process.stderr.write(`kuorum: ${readableErrorText(error)}\n`);
+    const message = readableErrorText(error);
+    process.stderr.write(`kuorum: ${message}${chosen ? clusterReminder(message, chosen) : ''}\n`);
     // exit explicitly: servers or timers that started before the failure would keep the process alive
     process.exit(error instanceof UserError ? error.exitCode : 1);
   }
