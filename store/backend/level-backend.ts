@@ -355,6 +355,10 @@ export class LevelBackend implements Backend {
       this.#logBytes = 0;
     });
     await compacting;
+    // LevelDB reports a failed compaction only at the next write. A full log is left to `#write`
+    await this.#enqueueWrite(async () => {
+      if (this.#logBytes <= logBytesMax) await this.#db.put(formatKey, Uint8Array.of(formatVersion));
+    });
   }
 
   async sizeBytes(): Promise<number> {
