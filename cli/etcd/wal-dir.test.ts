@@ -24,3 +24,8 @@ void t.test("linkWalDir protects another member's log, and changes nothing when 
     'an emptied folder is free',
   );
 });
+
+void t.test("linkWalDir accepts the log's usual folder", async (t) => {
+  const dataDir = t.testdir({ raft: { wal: {} } });
+  t.doesNotThrow(() => linkWalDir(dataDir, join(dataDir, 'raft', 'wal')));
+});

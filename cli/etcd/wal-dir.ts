@@ -14,6 +14,7 @@ import { checkLogOwner, ownerName } from '../../raft/runtime/disk/raft-dir-lock.
 export function linkWalDir(dataDir: string, walDir: string): void {
   const inside = join(dataDir, 'raft', 'wal');
   const wanted = resolve(walDir);
+  if (wanted === resolve(inside)) return; // the log's usual place
   const found = lstatSync(inside, { throwIfNoEntry: false });
   if (found === undefined) {
     makeFolderSync(wanted, 0o700);
