@@ -80,7 +80,7 @@ const lateRules: readonly Rule[] = [
   [
     /PersistentVolume's node affinity|volume node affinity|volume zone/,
     'its volume is on a node that it cannot use',
-    "Make the volume's node available to the pod, or correct the nodeAffinity of the PersistentVolume. If that node is gone, delete the claim.",
+    "Make the volume's node available to the pod, or recreate the PersistentVolume with another nodeAffinity. If that node is gone, delete the claim.",
     'spec.volumes',
   ],
   [
