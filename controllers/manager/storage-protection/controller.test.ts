@@ -79,7 +79,7 @@ void t.test('a bound claim reports whether pods use it', async (test) => {
 void t.test('claims that are deleted together share their lists of pods', async (test) => {
   const { make, names, store, server } = await start(test);
   for (let i = 0; i < 200; i++) make(persistentVolumeClaims, `c${i}`, 'pvc-protection');
-  for (const name of names(persistentVolumeClaims)) store.delete(persistentVolumeClaims, 'default', name);
+  for (const name of names(persistentVolumeClaims)) store.delete(persistentVolumeClaims, 'default', name, {});
   await eventually('all are gone', () => names(persistentVolumeClaims).length === 0);
   const lists = server.requests.filter((request) => request.startsWith('GET /api/v1/namespaces/default/pods')).length;
   test.ok(lists > 0 && lists < 50, `${lists} lists`);
