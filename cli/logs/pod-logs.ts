@@ -70,17 +70,8 @@ const write = (text: string): Promise<void> =>
 
 const note = (text: string): void => void process.stderr.write(`${colors.dim(text)}\n`);
 
-interface Shown {
-  logs: number;
-}
-
-async function show(
-  client: KubeClient,
-  scope: PodScope,
-  flags: PodLogsFlags,
-  signal: AbortSignal,
-  shown: Shown,
-): Promise<void> {
+/** Resolves with true if any log matched. */
+async function show(client: KubeClient, scope: PodScope, flags: PodLogsFlags, signal: AbortSignal): Promise<boolean> {
   const isShown = textFilter(flags);
   const format = lineText({
     format: formatOf(flags.output),
@@ -89,6 +80,7 @@ async function show(
     namespaces: flags.allNamespaces === true,
   });
   const wanted = flags.container === undefined ? undefined : pattern(flags.container, '--container');
+  let hasLogs = false;
   const lines = podLogs({
     client,
     scope,
@@ -100,10 +92,13 @@ async function show(
     sourcesMax: flags.maxLogRequests,
     containers: wanted && { includes: (name) => wanted.test(name) },
     onSource: (source, change) => {
-      shown.logs++;
+      hasLogs = true;
       if (change !== 'found') note(`${signs[change]} ${nameOf(source)}`);
     },
-    onProblem: (message, source) => note(`kuorum: ${source ? `${nameOf(source)}: ` : ''}${message}`),
+    onProblem: (message, source) => {
+      note(`kuorum: ${source ? `${nameOf(source)}: ` : ''}${message}`);
+      if (!flags.follow) process.exitCode = 1;
+    },
   });
   const textOf = (batch: readonly LogLine[]): string =>
     batch
@@ -114,6 +109,7 @@ async function show(
     const text = textOf(batch);
     if (text !== '') await write(text);
   }
+  return hasLogs;
 }
 
 /**
@@ -126,11 +122,10 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
   const abort = new AbortController();
   const stop = (): void => abort.abort();
   process.once('SIGINT', stop).once('SIGTERM', stop);
-  const shown: Shown = { logs: 0 };
   try {
     const scope = await scopeOf(client, what, flags, namespace);
-    await show(client, scope, flags, abort.signal, shown);
-    if (shown.logs === 0 && !abort.signal.aborted) {
+    const hasLogs = await show(client, scope, flags, abort.signal);
+    if (!hasLogs && !abort.signal.aborted) {
       const place = scope.namespace === undefined ? 'any namespace' : `namespace ${scope.namespace}`;
       throw new UserError(`no matching container has ${flags.previous ? 'a previous run' : 'run'} in ${place}${hint}`);
     }
