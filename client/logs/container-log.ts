@@ -46,6 +46,7 @@ export interface ContainerLogRequest {
   /** reads the container's previous run */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
+  readonly onOpen?: () => void;
 }
 
 function pathOf({ source, range, position, follow, previous }: ContainerLogRequest): string {
@@ -66,6 +67,7 @@ export async function* containerLog(request: ContainerLogRequest): AsyncGenerato
   if (client.stream === undefined) throw new Error('this client cannot read logs');
   const isNew = position.isAtStart ? undefined : position.filter();
   const chunks = await client.stream(pathOf(request), signal);
+  request.onOpen?.();
   for await (const all of readLines(chunks, source)) {
     const lines = isNew === undefined ? all : all.filter(isNew);
     position.record(lines);

@@ -1,10 +1,11 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { isNotFound, messageOf } from '../api-errors.ts';
+import { isNotFound } from '../api-errors.ts';
 import { ResourceInformer } from '../informer.ts';
 import { pods } from '../resources.ts';
 import { containerLog, Position } from './container-log.ts';
 import { LiveOrder } from './live-order.ts';
+import type { LogProblems } from './log-problems.ts';
 import { sourcesMaxDefault } from './pod-logs-options.ts';
 import type { PodLogsOptions } from './pod-logs-options.ts';
 import { sourcesOfPod } from './sources-of-pod.ts';
@@ -40,6 +41,7 @@ export function newSources({ current, previous }: PodSources, known: ReadonlyMap
 class Follower {
   readonly order: LiveOrder;
   readonly #options: PodLogsOptions;
+  readonly #problems: LogProblems;
   /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
   /** the newest run of each container, by `nameOf`. A reopened log stream always reads the newest run */
@@ -47,7 +49,8 @@ class Follower {
   #open = 0;
   #isFull = false;
 
-  constructor(options: PodLogsOptions) {
+  constructor(options: PodLogsOptions, problems: LogProblems) {
+    this.#problems = problems;
     this.#options = options;
     this.order = new LiveOrder(options.clock ?? systemClock);
   }
@@ -56,7 +59,7 @@ class Follower {
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
     if (!previous) this.#newest.set(nameOf(source), source);
-    if (position !== undefined && !source.isRunning) return; // the log has no further lines
+    if (position !== undefined && !source.isRunning) return this.#problems.forget(source); // the log has no further lines
     const { onSource, onProblem, sourcesMax = sourcesMaxDefault } = this.#options;
     if (this.#open >= sourcesMax) {
       if (!this.#isFull) onProblem?.(`more than ${sourcesMax} containers match; the logs of the rest are not shown`);
@@ -67,6 +70,7 @@ class Follower {
     this.#open++;
     void this.#read(source, previous, position).finally(() => {
       this.#open--;
+      this.#problems.forget(source);
       if (!this.#options.signal.aborted) onSource?.(source, 'ends');
     });
   }
@@ -83,28 +87,24 @@ class Follower {
   }
 
   async #read(source: LogSource, previous: boolean, from: Position | undefined): Promise<void> {
-    const { client, signal, range = {}, onProblem, clock } = this.#options;
+    const { client, signal, range = {}, clock } = this.#options;
     const position = from ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
     const isReplaced = (): boolean => this.#newest.get(nameOf(source)) !== source;
     let isReopened = false;
-    let lastProblem: string | undefined;
     // A stream ends when the container exits, but also if the connection breaks or the log file is replaced. The server
     // does not say which happened. So keep reconnecting, and read one last time after the container has exited.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
-        for await (const lines of containerLog(request)) {
+        for await (const lines of containerLog({ ...request, onOpen: () => this.#problems.forget(source) })) {
           // the container has restarted, so the reopened stream may belong to the new run
           if (isReopened && isReplaced()) return;
-          lastProblem = undefined;
           await this.order.push(lines);
         }
       } catch (error) {
         if (signal.aborted || isNotFound(error)) return;
-        const problem = messageOf(error);
-        if (problem !== lastProblem) onProblem?.(problem, source);
-        lastProblem = problem;
+        this.#problems.report(error, source);
       }
       if (wasRunning) await sleep(retryMs, clock, signal).catch(() => {});
       if (isReplaced()) return;
@@ -117,10 +117,11 @@ class Follower {
 export async function* followPods(
   options: PodLogsOptions,
   positions: ReadonlyMap<LogSource, Position>,
+  problems: LogProblems,
 ): AsyncGenerator<LogLine[], void, void> {
   const { client, scope, signal, clock } = options;
   const { includes = () => true, ...filter } = scope;
-  const follower = new Follower(options);
+  const follower = new Follower(options, problems);
   for (const [source, position] of positions) follower.begin(source, false, position);
   const informer = new ResourceInformer<Pod>(client.resource(pods), filter, clock && { clock });
   const look = (pod: Pod): void => {

@@ -1,10 +1,11 @@
 import type { Pod } from '../../api/types/core-v1.ts';
-import { isForbidden, messageOf } from '../api-errors.ts';
+import { isForbidden } from '../api-errors.ts';
 import { pods } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
 import { containerLog, Position } from './container-log.ts';
 import { deletedPodLogs } from './deleted-pods.ts';
 import { followPods } from './follow-pods.ts';
+import { LogProblems } from './log-problems.ts';
 import { mergeByTime } from './merge-by-time.ts';
 import type { PodScope } from './pod-scope.ts';
 import { sourcesOfPod } from './sources-of-pod.ts';
@@ -47,39 +48,30 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
   const positions = new Map(sources.map((source) => [source, new Position()]));
   // `--tail 0 -f`: nothing but new lines
   const skipsHistory = follow && range.tailLines === 0;
+  const problems = new LogProblems(options);
+  async function* read(source: LogSource, lines: AsyncIterable<LogLine[]> | []): AsyncGenerator<LogLine[], void, void> {
+    try {
+      yield* lines;
+    } catch (error) {
+      if (!signal.aborted) problems.report(error, source);
+    }
+  }
   const history = [...positions].map(([source, position]) => {
     options.onSource?.(source, 'found');
     const request = { client, source, range, position, follow: false, previous, signal };
-    return skipsHistory ? none() : reported(containerLog(request), source, options);
+    return read(source, skipsHistory ? [] : containerLog(request));
   });
-  const wantsDeleted = options.deleted ?? (sources.length === 0 && !follow);
-  yield* mergeByTime([...history, ...(wantsDeleted ? await deletedHistory(options) : [])]);
-  if (follow && !signal.aborted) yield* followPods(options, positions);
-}
-
-async function deletedHistory(options: PodLogsOptions): Promise<AsyncIterable<LogLine[]>[]> {
-  const { client, scope, range = {}, signal, containers, onSource } = options;
-  const found = await deletedPodLogs(client, scope, range, signal, containers).catch((error: unknown) => {
-    // this lookup needs permission to list nodes. Report a 403 only if the user explicitly asked for deleted pods
-    if (isForbidden(error) && options.deleted !== true) return [];
-    throw error;
-  });
-  return found.map(({ source, lines }) => {
-    onSource?.(source, 'deleted');
-    return reported(lines, source, options);
-  });
-}
-
-async function* none(): AsyncGenerator<LogLine[], void, void> {}
-
-async function* reported(
-  log: AsyncIterable<LogLine[]>,
-  source: LogSource,
-  { onProblem, signal }: PodLogsOptions,
-): AsyncGenerator<LogLine[], void, void> {
-  try {
-    yield* log;
-  } catch (error) {
-    if (!signal.aborted) onProblem?.(messageOf(error), source);
+  if (options.deleted ?? (sources.length === 0 && !follow)) {
+    const deleted = await deletedPodLogs(client, scope, range, signal, options.containers).catch((error: unknown) => {
+      // this lookup needs permission to list nodes. Report a 403 only if the user explicitly asked for deleted pods
+      if (isForbidden(error) && options.deleted !== true) return [];
+      throw error;
+    });
+    for (const { source, lines } of deleted) {
+      options.onSource?.(source, 'deleted');
+      history.push(read(source, lines));
+    }
   }
+  yield* mergeByTime(history);
+  if (follow && !signal.aborted) yield* followPods(options, positions, problems);
 }

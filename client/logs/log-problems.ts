@@ -1,0 +1,40 @@
+import { messageOf } from '../api-errors.ts';
+import { ApiError } from '../types.ts';
+import type { PodLogsOptions } from './pod-logs-options.ts';
+import type { LogSource } from './types.ts';
+
+/** Names the server that a failed request did not reach. Undefined if the error concerns only this log. */
+function unreachedServer(error: unknown, { node }: LogSource): string | undefined {
+  if (!(error instanceof ApiError)) return undefined;
+  if (error.code === 0) return 'the API server';
+  return error.message.includes('/containerLogs/') ? `the node ${node}` : undefined;
+}
+
+/** Reports each problem once, however many logs and retries fail because of it. */
+export class LogProblems {
+  readonly #options: PodLogsOptions;
+  /** the problems of each log since it was last opened */
+  readonly #failing = new Map<LogSource, Set<string>>();
+
+  constructor(options: PodLogsOptions) {
+    this.#options = options;
+  }
+
+  report(error: unknown, source: LogSource): void {
+    const { onProblem, follow } = this.#options;
+    const message = messageOf(error);
+    const server = unreachedServer(error, source);
+    const key = server ?? `${source.podUid}/${source.container}: ${message}`;
+    const isKnown = [...this.#failing.values()].some((keys) => keys.has(key));
+    this.#failing.set(source, new Set(this.#failing.get(source)).add(key));
+    if (isKnown) return;
+    if (server === undefined) return onProblem?.(message, source);
+    // the cause comes last, after the request and the proxies on its way
+    const cause = message.replace(/ \([^()]*\)$/, '').replace(/^.*: (\d{3} )?/s, '');
+    onProblem?.(`cannot read logs from ${server} (${cause})${follow && source.isRunning ? '; retrying' : ''}`);
+  }
+
+  forget(source: LogSource): void {
+    this.#failing.delete(source);
+  }
+}
