@@ -164,9 +164,12 @@ export class ChaosCluster {
     return new NodeShell(this.layout, node);
   }
 
-  /** Starts a node, and resolves when it is ready. */
-  async startNode(name: string): Promise<void> {
-    if (!this.#closed) await this.#cluster.startComponent(name);
+  /** Starts a node or replica, and resolves when it is ready. */
+  async startAndWait(name: string): Promise<void> {
+    if (this.#closed) return;
+    // no fault stops the balancer, so this is the work of `kuorum down`
+    if (isStopped(this.#cluster)) throw new Error('another command has stopped the cluster');
+    await this.#cluster.startComponent(name);
   }
 
   setCutOff(name: string, isCut: boolean): void {
@@ -239,7 +242,7 @@ export class ChaosCluster {
   /** Starts replicas. In the user's cluster, it works like `kuorum start` and waits until they are ready. */
   async restart(names: readonly string[]): Promise<undefined> {
     for (const name of names) this.forgiveEnd(name);
-    if (this.network === undefined) await Promise.all(names.map((name) => this.#cluster.startComponent(name)));
+    if (this.network === undefined) await Promise.all(names.map((name) => this.startAndWait(name)));
     else for (const name of names) this.start(name);
     return undefined;
   }
@@ -347,6 +350,9 @@ export class ChaosCluster {
     rmSync(this.layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }
 }
+
+const isStopped = (cluster: Cluster): boolean =>
+  componentsOf(cluster.layout).every((name) => cluster.stateOf(name).state === 'stopped');
 
 const clockFile = (layout: Layout, name: string): string => join(layout.runDir, `${name}.clock`);
 

@@ -80,7 +80,7 @@ const resume: Change = ({ cluster }, node) => cluster.resume(node);
 export const powerCut = silencing(
   'power cut',
   ({ cluster }, node) => cluster.killNode(node, false),
-  ({ cluster }, node) => cluster.startNode(node),
+  ({ cluster }, node) => cluster.startAndWait(node),
 );
 
 /** Pauses a node. When the node resumes, it must clean up the pods that have moved to other nodes meanwhile. */
@@ -133,7 +133,7 @@ export const killKubelet: Inject = async (strike) => {
     detail: 'SIGKILL to the kubelet',
     linger,
     heal: async () => {
-      await cluster.startNode(victim);
+      await cluster.startAndWait(victim);
       if (web === undefined || before === undefined) return undefined;
       return firstProblem([
         () => web.untilNodeReady(victim),

@@ -36,7 +36,7 @@ void t.test('kubelet-kill detects restarted containers even if its first pod lis
   const done = async () => undefined;
   const context = {
     client: { resource: () => ({ list: async () => ({ items: [] }) }) },
-    cluster: { layout: { config: { timeouts: {} } }, killNode: done, startNode: done },
+    cluster: { layout: { config: { timeouts: {} } }, killNode: done, startAndWait: done },
     web: { pods: async () => answers.shift() ?? Promise.reject(errors[0]!), untilNodeReady: done },
     victims: ['a'],
   } as unknown as InjectionContext;

@@ -24,7 +24,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   const rules = listedRules(before);
   if (old.length === 0) return `${node} has no rules for Services`;
   await cluster.killNode(node, true);
-  await cluster.startNode(node);
+  await cluster.startAndWait(node);
   const endMs = systemClock.monotonicMs() + timeoutMs;
   for (;;) {
     const now = await network.rules();
