@@ -19,3 +19,8 @@ void t.test('the end of a fault starts nothing in a cluster that was stopped mea
   await t.rejects(cluster.restart(['replica-2']), /has stopped the cluster/);
   t.strictSame(starts(), []);
 });
+
+void t.test('ChaosCluster.open says how to go on with the folder of a stopped cluster', async (t) => {
+  const { dataDir } = saveState({ ...parseClusterConfig('', 'c.yaml'), dataDir: t.testdir() });
+  t.throws(() => ChaosCluster.open(dataDir, () => {}), /is stopped.*kuorum up.*an empty folder/);
+});

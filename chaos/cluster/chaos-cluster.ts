@@ -121,6 +121,10 @@ export class ChaosCluster {
     if (unhealthy.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
     for (const name of unhealthy) refuseRemovedReplica(cluster.layout, name);
     const flag = `--data-dir ${shellQuote(dataDir)}`;
+    if (isStopped(cluster))
+      throw new UserError(
+        `the cluster is stopped. Run \`kuorum up --detach ${flag}\`, or name an empty folder for a new one`,
+      );
     throw new UserError(
       `faults need a healthy cluster, but these are down, paused or cut off: ${unhealthy.join(', ')}\n` +
         `To restart the cluster with its data, run \`kuorum down ${flag}\` and \`kuorum up --detach ${flag}\`. ` +

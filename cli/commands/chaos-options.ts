@@ -78,7 +78,7 @@ function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: stri
   refuseFlags(flags, ['replicas', 'runtime'], 'on a running cluster');
   const ignored = (['replicas', 'nodes', 'runtime'] as const).filter((key) => scenario[key] !== undefined);
   if (ignored.length > 0)
-    tell(`the running cluster stays as it is, so these keys of the scenario have no effect: ${ignored.join(', ')}`);
+    tell(`the existing cluster stays as it is, so these keys of the scenario have no effect: ${ignored.join(', ')}`);
   const layout = loadState(resolve(flags.dataDir!));
   refuseRoot(layout.dataDir);
   const nodes = layout.nodes.map(({ name }) => name);
