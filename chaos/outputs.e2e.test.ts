@@ -1,8 +1,9 @@
-import { readFileSync, existsSync } from 'node:fs';
+import { readFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig, saveState } from '../cluster/files.ts';
 import { kuorum } from '../testing/local-cluster.ts';
+import { freePort } from '../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -38,10 +39,17 @@ void t.test('no output flag of chaos, shake or run overwrites an input', async (
 });
 
 void t.test('a run that ends early leaves no result of an earlier run', async (t) => {
-  const dir = t.testdir({ 'old.xml': 'passed' });
-  const junit = join(dir, 'old.xml');
+  const dir = t.testdir({ steps: { '01-apply.yaml': 'not a manifest' } });
+  const old = join(dir, 'report.json');
   saveState({ ...parseClusterConfig('', 'c'), dataDir: dir }); // chaos refuses a stopped cluster
-  const { code } = await kuorum(['chaos', '--data-dir', dir, '--junit', junit, '--', 'true']);
-  t.equal(code, 2);
-  t.notOk(existsSync(junit));
+  for (const args of [
+    ['chaos', '--data-dir', dir, '--junit', old, '--', 'true'],
+    ['chaos', '--junit', old, '--', './missing'],
+    ['shake', '--steps', join(dir, 'steps'), '--json', old, '--', 'true'],
+    ['bench', '--endpoints', `127.0.0.1:${await freePort()}`, '--report', dir],
+  ]) {
+    writeFileSync(old, 'passed');
+    t.equal((await kuorum(args)).code, args[0] === 'bench' ? 1 : 2);
+    t.notOk(existsSync(old), args.join(' '));
+  }
 });

@@ -15,6 +15,7 @@ import type { BenchOptions } from '../../bench/run/run-bench.ts';
 import { storeAddress, urlOf } from '../backup/store-connection.ts';
 import type { StoreOptions } from '../backup/store-connection.ts';
 import { clusterOf } from '../choice/kube-access.ts';
+import { removeOldResult } from '../remove-old-result.ts';
 import { durationMsOf } from './describe-command.ts';
 
 export interface BenchFlags extends StoreOptions {
@@ -117,11 +118,12 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
   };
 }
 
-/** Creates the report folder. It is called before the benchmark runs, so that a bad path fails early. */
+/** Creates the report folder and removes an old report. Call it first, so that a bad path fails early. */
 function reportFolder(path: string): string {
   try {
     makeFolderSync(path);
     accessSync(path, constants.W_OK);
+    for (const name of ['report.html', 'report.json']) removeOldResult(join(path, name));
     return resolve(path);
   } catch (error) {
     throw new UserError(`--report: ${messageOf(error)}`);

@@ -75,7 +75,7 @@ async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: Ab
   }
 }
 
-function prepareOutputs(
+function clearOutputs(
   command: readonly string[],
   { scenario }: ChaosSettings,
   { report: dir, junit }: ChaosFlags,
@@ -89,12 +89,11 @@ function prepareOutputs(
     removeReport(dir);
   }
   if (junit !== undefined) removeOldResult(junit);
-  for (const folder of [dir, junit && dirname(junit)]) if (folder) makeFolderSync(folder);
 }
 
 /** Resolves with the exit code. */
 async function runWith(command: readonly string[], settings: ChaosSettings, flags: ChaosFlags): Promise<number> {
-  prepareOutputs(command, settings, flags);
+  for (const folder of [flags.report, flags.junit && dirname(flags.junit)]) if (folder) makeFolderSync(folder);
   // ignore write errors: if the terminal has been closed, this process must still go on to stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));
@@ -129,6 +128,7 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
     return print(scenarioText(scenarioNameOf(command, flags)).trimEnd());
   }
   const settings = settingsOf(command, flags, progress);
+  if (!flags.dryRun) clearOutputs(command, settings, flags);
   checkCommand(command);
   await checkManifests(settings.scenario);
   if (!flags.dryRun) process.exit(await runWith(command, settings, flags));

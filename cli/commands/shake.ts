@@ -117,8 +117,6 @@ async function settingsOf(
 
 /** Resolves with the exit code. */
 async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: AbortSignal): Promise<number> {
-  const settings = await settingsOf(command, flags);
-  checkCommand(command);
   const { junit, json, recordings } = flags;
   const inputs = [...stepFilesIn(flags.steps), flags.ignore ?? '', ...command];
   for (const file of [junit, json].filter((each) => each !== undefined)) {
@@ -126,6 +124,8 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
     removeOldResult(file);
     makeFolderSync(dirname(file));
   }
+  const settings = await settingsOf(command, flags);
+  checkCommand(command);
   const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
   checkWritableFolder(folder);
   makeFolderSync(folder);
