@@ -199,6 +199,8 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
     'state-machine',
     'client',
     'auth',
+    'watches',
+    'leases',
     'driver',
     'corruption',
     'backup',

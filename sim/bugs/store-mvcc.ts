@@ -11,7 +11,7 @@ export const mvccBugs: readonly Bug[] = [
     etcd: 'PR 17425',
     edits: [
       {
-        file: 'store/etcd/driver/lessor.ts',
+        file: 'store/etcd/leases/lessor.ts',
         find: '      await this.#options.confirm();\n      if (this.#options.leadingTerm() !== term) return;\n',
         replace: '',
       },
@@ -64,7 +64,7 @@ export const mvccBugs: readonly Bug[] = [
     etcd: '20271',
     edits: [
       {
-        file: 'store/etcd/driver/lessor.ts',
+        file: 'store/etcd/leases/lessor.ts',
         find: `    await this.#options.confirm();
     if (this.#options.leadingTerm() !== term || this.#revoking.has(id)) return undefined;
 `,

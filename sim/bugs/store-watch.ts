@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-const hub = 'store/etcd/driver/watch-hub.ts';
+const hub = 'store/etcd/watches/watch-hub.ts';
 
 /** Deliberate bugs in the delivery of watch events. */
 export const watchBugs: readonly Bug[] = [

@@ -6,7 +6,7 @@ import type { ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import type { Authorizer } from '../auth/authorizer.ts';
 import type { JoinTracker } from './arrival.ts';
-import type { Lessor } from './lessor.ts';
+import type { Lessor } from '../leases/lessor.ts';
 import type { MemberCounts } from './member-counts.ts';
 import type { Membership } from './membership.ts';
 import type { AskPeer } from './ask-peer.ts';
@@ -14,7 +14,7 @@ import type { Proposer } from './proposer.ts';
 import type { ReadBarrier } from './read-barrier.ts';
 import type { ServingStatuses } from './serving-status.ts';
 import type { StoreMachine } from '../state-machine/store-machine.ts';
-import type { WatchHub } from './watch-hub.ts';
+import type { WatchHub } from '../watches/watch-hub.ts';
 
 export interface MemberLimits {
   readonly maxRequestBytes: number;

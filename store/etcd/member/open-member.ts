@@ -23,7 +23,7 @@ import { Failure } from './failure.ts';
 import { handOverBeforeStop } from './hand-over.ts';
 import { startHousekeeping } from './housekeeping.ts';
 import { idToBigint } from '../options/member-ids.ts';
-import { Lessor } from '../driver/lessor.ts';
+import { Lessor } from '../leases/lessor.ts';
 import { MemberCounts } from '../driver/member-counts.ts';
 import { Membership } from '../driver/membership.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
@@ -40,7 +40,7 @@ import { ServingStatuses } from '../driver/serving-status.ts';
 import type { MachineListener } from '../state-machine/machine-listener.ts';
 import { StoreMachine } from '../state-machine/store-machine.ts';
 import { failOnClusterIdMismatch } from '../peers/strangers.ts';
-import { WatchHub } from '../driver/watch-hub.ts';
+import { WatchHub } from '../watches/watch-hub.ts';
 
 /** etcd's request timeout is this plus two election timeouts */
 const requestTimeoutBaseMs = 5000;

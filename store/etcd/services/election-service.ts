@@ -15,7 +15,7 @@ import type { LocalCalls } from './local-calls.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { streaming, unary } from './service.ts';
 import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './waiting-line.ts';
-import type { WatchHub } from '../driver/watch-hub.ts';
+import type { WatchHub } from '../watches/watch-hub.ts';
 
 /** In etcd, these errors come from its client library, so they have the gRPC code Unknown. */
 const electionError = (text: string): GrpcError => new GrpcError(grpcCode.unknown, text);

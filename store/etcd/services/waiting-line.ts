@@ -4,7 +4,7 @@ import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
 import type { LocalCalls } from './local-calls.ts';
-import type { WatchHub, WatchOptions } from '../driver/watch-hub.ts';
+import type { WatchHub, WatchOptions } from '../watches/watch-hub.ts';
 
 /**
  * A place in the queue of a lock or an election. The keys are laid out as in etcd's client library: each waiting
