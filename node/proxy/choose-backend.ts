@@ -38,11 +38,11 @@ class CheckedBackend implements ServiceBackend {
   }
 
   async write(changed: readonly string[], state: ServiceState): Promise<void> {
-    const { fallback, cleanUp } = this.#attempt;
+    const { backend, fallback, cleanUp } = this.#attempt;
     try {
       await this.#backend.write(changed, state);
     } catch (error) {
-      if (this.#works || fallback === undefined) throw error;
+      if (this.#works || fallback === undefined || this.#backend !== backend) throw error;
       const why = 'iptables does not work here, so this process forwards connections to Services itself';
       this.#log.warn({ error: messageOf(error) }, why);
       this.#backend = fallback();
