@@ -5,6 +5,7 @@ import { persistentVolumeClaims, persistentVolumes, pods, volumeAttributesClasse
 import { eventually } from '../../../testing/eventually.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 import { startCluster } from '../testing/cluster.ts';
+import { unusedCondition } from './unused-claims.ts';
 
 const controllers = [
   'persistentvolumeclaim-protection-controller',
@@ -83,4 +84,15 @@ void t.test('claims that are deleted together share their lists of pods', async 
   await eventually('all are gone', () => names(persistentVolumeClaims).length === 0);
   const lists = server.requests.filter((request) => request.startsWith('GET /api/v1/namespaces/default/pods')).length;
   test.ok(lists > 0 && lists < 50, `${lists} lists`);
+});
+
+void t.test('a terminating pod uses its claim while any kind of container runs', async (test) => {
+  const spec = { containers: [], volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] };
+  const unused = (status: object) =>
+    unusedCondition({ metadata: { name: 'c' } }, [{ metadata: { deletionTimestamp: 'now' }, spec, status }], '')
+      ?.status;
+  for (const list of ['initContainerStatuses', 'containerStatuses', 'ephemeralContainerStatuses']) {
+    test.equal(unused({ [list]: [{ state: { running: {} } }] }), 'False');
+    test.equal(unused({ [list]: [{ state: { terminated: {} } }] }), 'True');
+  }
 });

@@ -16,13 +16,16 @@ const claimIndex = 'persistentVolumeClaim';
 /** Returns the keys of the claims that a pod references, even if the pod is not scheduled yet. */
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
+const runsContainer = ({ status = {} }: Pod): boolean =>
+  [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses]
+    .flat()
+    .some((container) => container?.state?.running !== undefined);
+
 /** True if the pod has finished, or is being deleted and runs no container. */
 const isOver = (pod: Pod): boolean =>
-  isPodFinished(pod) ||
-  (pod.metadata?.deletionTimestamp !== undefined &&
-    !(pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined));
+  isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !runsContainer(pod));
 
-/** True if the pod names or owns the claim. A pod cannot use the claim of another pod's ephemeral volume. */
+/** True if the pod names the claim. For an ephemeral volume, the pod must own the claim instead. */
 const mayUse = (pod: Pod, claim: PersistentVolumeClaim): boolean => {
   const names = (pod.spec?.volumes ?? []).map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
   return names.includes(claim.metadata?.name) || controllerOf(claim)?.uid === pod.metadata?.uid;
