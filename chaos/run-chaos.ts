@@ -31,7 +31,7 @@ export interface ChaosOptions extends RunEnvironment {
   /** the scenario, reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
-  /** the time for faults; Infinity for no limit. The user's command always runs until it exits */
+  /** how long to inject faults; Infinity for no limit. The user's command always runs until it exits */
   readonly durationMs: number;
   /** the user's command that generates load; empty if our own `clients` generate it, or if the run has no load */
   readonly command: readonly string[];
@@ -130,7 +130,7 @@ class ChaosRun {
       if (command.length > 0) {
         const started = startCommand(this.run, command);
         this.#parts.push(started);
-        // #heal reports an error of the faults
+        // `#heal` throws this error later
         const isRunning = await Promise.race([started.ended.then(() => false), Promise.allSettled([faults])]);
         if (isRunning && !signal.aborted) progress(`no more faults; waiting for ${command[0]} to exit`);
         this.exitCode = await started.ended;
@@ -168,7 +168,7 @@ class ChaosRun {
     const note = (): void =>
       progress(
         runner.struck.length > 0
-          ? `waiting for the end of the fault of ${runner.struck.join(', ')}`
+          ? `waiting for the fault on ${runner.struck.join(', ')} to end`
           : `waiting for ${awaited()} to work again`,
       );
     const notes = setInterval(note, waitingNoteMs);

@@ -71,7 +71,7 @@ interface Step {
   readonly own: ManagerId;
 }
 
-/** Ends other managers' ownership of the changed fields. Unless `force` is set, throws ApplyConflict instead. */
+/** Throws ApplyConflict if other managers own changed fields. With `force`, takes the fields from them instead. */
 function takeOver({ versions, before, after, apiVersion, own }: Step, managers: Managers, force: boolean): Comparison {
   const comparisons = new Map([[apiVersion, compareIn(versions, before, after, apiVersion)]]);
   const conflicts: Managers = new Map();

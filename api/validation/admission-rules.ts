@@ -35,7 +35,7 @@ const onlyWildcard = (path: string, items: readonly string[], what: string): Fie
     ? [invalid(path, items, `if '*' is present, must not specify other ${what}`)]
     : [];
 
-/** Entries are `resource` or `resource/subresource`. Refuses entries that a wildcard in the list already covers. */
+/** Entries are `resource` or `resource/subresource`. Refuses entries that an earlier wildcard already covers. */
 const validateResources = (path: string, resources: readonly string[]): FieldError[] => {
   if (resources.length === 0) return [required(path)];
   const errors: FieldError[] = [];

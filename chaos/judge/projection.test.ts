@@ -99,7 +99,11 @@ void t.test('a history from a store with other writers passes the checks once it
 });
 
 const wrong: Readonly<Record<string, (history: History) => History>> = {
-  'an acknowledged write without a revision': (h) => ({ ...h, revisions: h.revisions!.slice(0, 2), watches: [] }),
+  'an acknowledged write that is missing from the history': (h) => ({
+    ...h,
+    revisions: h.revisions!.slice(0, 2),
+    watches: [],
+  }),
   'a read of an old value': (h) => ({
     ...h,
     operations: [

@@ -85,7 +85,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
       'Restore into a new cluster with --data-dir, and let the machines join that cluster',
     );
     refuseRunning(layout);
-    // an interrupted recovery need not be finished, because the restore replaces all its data
+    // finish an interrupted restore first. Skip an interrupted `recover`, because this restore replaces its data
     if (unfinishedWork(layout)?.kind === 'restore') await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
     if (wanted !== undefined) {

@@ -24,7 +24,7 @@ const externalNames: Readonly<Record<string, string>> = {
   alias: `n5000.${zone}`,
 };
 
-/** The Service `n1200` is headless and has 1,200 endpoints. */
+/** A Service named `n<count>` is headless and has that many endpoints. */
 const source: NameSource = {
   revision: 1,
   service(namespace, name): Service {
@@ -76,7 +76,7 @@ async function serve(t: Test, answer: AnswerQuery): Promise<{ tcp: Ask; udp: Ask
   return { tcp, udp };
 }
 
-void t.test('an answer that exceeds its transport is cut between records', async (t) => {
+void t.test('an answer too large for UDP or TCP is truncated between records', async (t) => {
   const { tcp, udp } = await serve(t, names);
   const cases = [
     queryOf('SRV', `n1500.${zone}`),

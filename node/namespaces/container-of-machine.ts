@@ -16,7 +16,7 @@ const capabilities =
     .map((name) => `CAP_${name}`);
 
 const ownNamespaces = ['pid', 'mount', 'ipc', 'uts', 'network', 'user'];
-/** Top-level folders that we do not bind-mount, because only root can mount them or the user cannot enter them. */
+/** Top-level folders that we do not bind-mount: /proc gets its own mount, and only root can enter /lost+found. */
 const skippedFolders = ['proc', 'lost+found'];
 
 /** Returns the spec of an OCI container that sees this machine's files, and runs `sh ./first.sh` in `folder`. */

@@ -60,7 +60,7 @@ export const classGroup: KindGroup = {
       'pod with overhead but no runtime class': { 'spec.overhead': { cpu: '1' } },
     }),
     claims.create('claim while no default class exists', claim),
-    storages.create('storage usual', {
+    storages.create('default storage class', {
       metadata: { name: 'storage-usual', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
       provisioner: 'p',
     }),
@@ -77,7 +77,7 @@ export const classGroup: KindGroup = {
       spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/tmp/x' } },
     }),
     storages.delete('the default storage class is deleted', 'storage-usual'),
-    ingressClasses.create('ingress usual', {
+    ingressClasses.create('default ingress class', {
       metadata: { name: 'ingress-usual', annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } },
       spec: { controller: 'example.com/c' },
     }),
@@ -110,7 +110,7 @@ export const classGroup: KindGroup = {
         'spec.serviceAccountName': 'account-that-enforces-mountable-secrets',
         'spec.volumes': [{ name: 'v', secret: { secretName: 'b' } }],
       },
-      'variable that the account does not name': {
+      'variable from an unlisted secret': {
         'spec.serviceAccountName': 'account-that-enforces-mountable-secrets',
         'spec.containers.0.env': [{ name: 'E', valueFrom: { secretKeyRef: { name: 'b', key: 'k' } } }],
       },

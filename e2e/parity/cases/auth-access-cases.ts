@@ -154,7 +154,7 @@ const streams = group('auth, streams', [
 
 const watches = group('auth, watches', [
   [
-    'of readable keys, and of other keys',
+    'with and without read permission',
     secured(async (s) => {
       const watch = s.session.watch(await s.token('u'));
       await watch.created({ key: 'r', rangeEnd: 's' });
@@ -334,7 +334,7 @@ const services = group('auth, administration', [
       await s.asAll('Maintenance/Alarm', { action: 2, alarm: 1 });
       for (const user of ['u', 'n', 'root']) {
         const told = await s.session.client.call('Maintenance/Status', {}, await s.token(user));
-        s.session.note(`Status as ${user} → ${'message' in told ? 'is told' : s.session.show(told)}`);
+        s.session.note(`Status as ${user} → ${'message' in told ? 'answered' : s.session.show(told)}`);
       }
     }),
     { since: '3.6' },
