@@ -247,3 +247,19 @@ void t.test('history and keys are unchanged by compaction and repacking', (t) =>
   }
   t.end();
 });
+
+void t.test('the number of segments follows the size of the data, whatever the sizes of its records', (t) => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const random = seededRandom(seed);
+    const size = random.below(2 ** (seed % 17));
+    const spread = seed % 3 === 0 ? size : 0;
+    const log = new RecordLog();
+    let bytes = 0;
+    for (let i = 0; i < 300; i++) {
+      const value = new Uint8Array(size + random.below(spread + 1));
+      bytes += log.message(log.append({ ...record(i + 2, 'k', ''), value }, noPosition)).length;
+    }
+    t.ok(log.segments.length <= 12 + (2 * bytes) / 2 ** 20, `seed ${seed}: ${log.segments.length} segments`);
+  }
+  t.end();
+});
