@@ -254,3 +254,18 @@ void t.test('watchers that lag at any revisions cost about two reads of the hist
     t.ok(reads <= 2.2 * commits, `seed ${seed}: ${reads} commits were read`);
   }
 });
+
+void t.test('on a slow stream, the watcher that lags most does not get every turn', async (t) => {
+  const { store, recorder, put, watch } = make();
+  const value = new Uint8Array(300_000);
+  for (let i = 0; i < 50; i++) store.put({ key: b('busy'), value });
+  put(...Array.from({ length: 3000 }, () => 'other'), 'quiet');
+  watch('busy', '', 2);
+  watch('quiet', '', store.revision);
+  for (let i = 0; i < 4; i++) {
+    recorder.full = true;
+    await turns();
+    recorder.drain();
+  }
+  t.ok(recorder.take().some((line) => line.startsWith('+quiet')));
+});

@@ -268,6 +268,7 @@ export class WatchHub {
     const index = new WatcherIndex<Watcher>();
     const from = this.#nextSliceStart();
     if (from === Infinity) return false;
+    this.#servesOldest = !this.#servesOldest;
     let until = Math.min(this.#seen, from + feedCommitsMax - 1);
     for (const watcher of this.#lagging) {
       const { outlet, next } = watcher;
@@ -295,7 +296,6 @@ export class WatchHub {
    * catches up with the others, which then share its scan. Returns Infinity if no watcher can receive events.
    */
   #nextSliceStart(): number {
-    this.#servesOldest = !this.#servesOldest;
     let oldest = Infinity;
     for (const { outlet, next } of this.#lagging) {
       if (outlet.blocked) continue;
