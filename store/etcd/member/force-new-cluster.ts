@@ -53,13 +53,19 @@ async function forgetRemoval(dataDir: string): Promise<void> {
 /**
  * Makes a stopped member the only one of its cluster: marks its whole log as committed, and removes the other members
  * permanently. The new term exceeds `termAbove`: set that to the highest term of the other surviving members, so that
- * their data cannot count as newer.
+ * their data cannot count as newer. `check` may throw to refuse the member before anything has changed.
  */
-export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0): Promise<Survivor> {
+export async function forceNewCluster(
+  dataDir: string,
+  log: Log,
+  termAbove = 0,
+  check?: (survivor: Survivor) => void,
+): Promise<Survivor> {
   const raftDir = join(dataDir, 'raft');
   const lock = await lockRaftDir(raftDir);
   try {
     const survivor = await readLockedSurvivor(dataDir, log);
+    check?.(survivor);
     const { memberId, clusterId, log: offline } = survivor;
     const term = Math.max(offline.hardState.term, offline.lastTerm, termAbove) + 1;
     const entries = entriesForNewCluster(survivor, term, randomId64(systemRandom));

@@ -7,7 +7,7 @@ import { systemMemberPlatform } from './member-platform.ts';
 import type { MemberPlatform } from './member-platform.ts';
 import { openMember } from './open-member.ts';
 import type { EtcdMember } from './etcd-member.ts';
-import { holdsMember, readSurvivor } from './survivor.ts';
+import { holdsMember } from './survivor.ts';
 import { checkOwner } from '../peers/member-identity.ts';
 
 export type { EtcdMemberOptions } from '../options/member-options.ts';
@@ -34,9 +34,7 @@ async function openStamped(dataDir: string, openBackend: () => Promise<Backend>)
 /** Removes the other members. Like etcd, it ignores the initial cluster, which often names only the survivor. */
 async function continueAlone(given: EtcdMemberOptions): Promise<EtcdMemberOptions> {
   const options = { ...given, initialClusterState: 'existing' as const };
-  const survivor = await readSurvivor(options.dataDir, options.log);
-  checkOwner(options, survivor, survivor.members); // check first, because the removals cannot be undone
-  await forceNewCluster(options.dataDir, options.log);
+  await forceNewCluster(options.dataDir, options.log, 0, (found) => checkOwner(options, found, found.members));
   return options;
 }
 
