@@ -263,7 +263,7 @@ void t.test('a damaged log is repaired or refused', async (t) => {
       refused(t, outcome, message, name);
       t.match(
         outcome.stderr,
-        /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n.*`kuorum restore FILE`.*\n$/m,
+        /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n.*`kuorum restore FILE`.*\nAdd --data-dir .*\n$/m,
       );
       t.comment(outcome.stderr);
       // the replica may truncate only the incomplete record at the end of the file
