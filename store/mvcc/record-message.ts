@@ -1,6 +1,6 @@
 /**
- * Writes a record as etcd's protobuf message `mvccpb.KeyValue`. Memory, the database and responses all use these bytes,
- * so a record is encoded only once.
+ * Writes a record as etcd's protobuf message `mvccpb.KeyValue`. Memory, the database and range responses share these
+ * bytes. Unlike the generated codec, it writes straight into a segment, which saves a copy.
  */
 import { varintOf } from '../../wire/proto/wire-writer.ts';
 import type { KeyValue } from './types.ts';
