@@ -1,4 +1,5 @@
-import { assert } from '../../base/assert.ts';
+import { assert, AssertionError } from '../../base/assert.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { History } from './history.ts';
 import type { Change } from './history.ts';
 import { KeyIndex } from './key-index.ts';
@@ -272,7 +273,13 @@ export class MvccStore {
 
   #write<T>(action: (txn: WriteTxn) => T): T {
     const txn = new WriteTxn(this.#base);
-    const result = action(txn);
+    let result: T;
+    try {
+      result = action(txn);
+    } catch (error) {
+      if (txn.changes === 0) throw error;
+      throw new AssertionError(`a write failed halfway: ${messageOf(error)}`, { cause: error });
+    }
     if (txn.changes > 0) {
       this.#revision++;
       this.#history.append(this.#revision);

@@ -17,7 +17,7 @@ export interface Applied {
 /** Applies commands, one after another, to the store of a stopped member. */
 export async function applyChanges(backend: Backend, commands: readonly LooseCommand[]): Promise<Applied> {
   const ops: WriteOp[] = [];
-  const stage = (key: Uint8Array, value?: Uint8Array): void => void ops.push({ key, value: value?.slice() });
+  const stage = (key: Uint8Array, value?: Uint8Array): void => void ops.push({ key, value });
   const sink: StoreSink = {
     putRecord: (record, message) => stage(recordKey(record), message),
     dropRecord: (record) => stage(recordKey(record)),
@@ -29,13 +29,7 @@ export async function applyChanges(backend: Backend, commands: readonly LooseCom
   let changes = 0;
   for (const command of commands) {
     const before = ops.length;
-    try {
-      // a round trip through the codec fills in the default values of missing fields
-      const whole = commandCodec.decode(commandCodec.encode(command));
-      applyCommand({ state, observer: noObserver, term: 0, index: 0 }, whole);
-    } catch {
-      // a refused command leaves the store unchanged, so skip it
-    }
+    applyCommand({ state, observer: noObserver, term: 0, index: 0 }, commandCodec.encode(command));
     if (ops.length > before) changes++;
   }
   const { revision, compactRevision } = mvcc;

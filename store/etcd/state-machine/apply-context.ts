@@ -1,4 +1,4 @@
-import type { Lease } from '../../mvcc/types.ts';
+import type { Lease, TxnResult } from '../../mvcc/types.ts';
 import type { StoreState } from './store-state.ts';
 
 /**
@@ -14,6 +14,7 @@ export type AuthEvent =
 
 /** Is notified when a command changes something other than keys: leases, alarms, members or authentication. */
 export interface ApplyObserver {
+  ranTxn(result: TxnResult): void;
   leaseStarted(lease: Lease): void;
   leaseEnded(id: bigint): void;
   alarmChanged(name: string, active: boolean): void;

@@ -4,12 +4,13 @@ import type { StoreState } from './store-state.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
 import { fromConfChange, applyChange } from './member-change.ts';
 import { decodeConfChange } from '../../../raft/core/conf-change-codec.ts';
-import { entryCodec, commandCodec } from './command.ts';
+import { entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { applyCommand } from './apply.ts';
 
 export const noSink: StoreSink = { putRecord() {}, dropRecord() {}, putLease() {}, dropLease() {} };
 export const noObserver: ApplyObserver = {
+  ranTxn() {},
   leaseStarted() {},
   leaseEnded() {},
   alarmChanged() {},
@@ -29,11 +30,5 @@ export function applyEntry(state: StoreState, { type, index, term, data }: Entry
   }
   const { session, sequence, commands } = entryCodec.decode(data);
   if (!state.sessions.admit(idToHex(session), sequence, index)) return;
-  for (const bytes of commands) {
-    try {
-      applyCommand({ state, observer: noObserver, term, index }, commandCodec.decode(bytes));
-    } catch {
-      // a refused command leaves the store unchanged, so skip it
-    }
-  }
+  for (const bytes of commands) applyCommand({ state, observer: noObserver, term, index }, bytes);
 }

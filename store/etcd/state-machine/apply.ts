@@ -1,7 +1,9 @@
+import { AssertionError } from '../../../base/assert.ts';
 import type { AlarmRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { applyAuth, checkAccess } from './apply-auth.ts';
 import { alarmAction, alarmKind, isRaised } from './alarms.ts';
-import type { Command, LeaseRevoke, Publish, SignedCommand } from './command.ts';
+import { type Command, commandCodec, type LeaseRevoke, type Publish, type SignedCommand } from './command.ts';
+import type { Outcome } from './machine-listener.ts';
 import { etcdError } from './errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';
@@ -64,9 +66,11 @@ const appliers: Appliers = {
     return state.mvcc.put(command);
   },
   deleteRange: ({ state }, command) => state.mvcc.deleteRange(command),
-  txn: ({ state }, command) => {
+  txn: ({ state, observer }, command) => {
     if (outOfSpace(state) && putsSomething(command)) throw etcdError('no-space');
-    return state.mvcc.txn(command);
+    const result = state.mvcc.txn(command);
+    observer.ranTxn(result);
+    return result;
   },
   compact: ({ state }, command) => {
     state.mvcc.compact(command.revision);
@@ -91,10 +95,19 @@ const appliers: Appliers = {
 const names = Object.keys(appliers) as (keyof Command)[];
 
 /**
- * Applies a command. The result depends only on state, term and command. To refuse a command, it throws the error that
- * the client will get, and leaves the state unchanged.
+ * Applies an encoded command. The outcome depends only on state, term and command. A refused command leaves the state
+ * unchanged. Throws if a write fails halfway, as when memory runs out: the state then differs from the other members'.
  */
-export function applyCommand(context: ApplyContext, command: SignedCommand): object {
+export function applyCommand(context: ApplyContext, bytes: Uint8Array): Outcome {
+  try {
+    return { result: run(context, commandCodec.decode(bytes)) };
+  } catch (error) {
+    if (error instanceof AssertionError) throw error;
+    return { error };
+  }
+}
+
+function run(context: ApplyContext, command: SignedCommand): object {
   if (context.state.auth.enabled) checkAccess(context.state, command);
   for (const name of names) {
     const body = command[name];

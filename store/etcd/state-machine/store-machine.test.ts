@@ -6,6 +6,7 @@ import type { AppliedEntry } from '../../../raft/runtime/types.ts';
 import type { BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
+import { RecordLog } from '../../mvcc/record-log.ts';
 import { commandCodec, entryCodec } from './command.ts';
 import type { LooseCommand } from './command.ts';
 import { StoreMachine } from './store-machine.ts';
@@ -71,6 +72,33 @@ void t.test('if a batch of entries fails midway, none of it is written, and the 
   again.apply(2, { leaseGrant: { ID: 7n, TTL: 60 } });
   t.ok(again.machine.state.mvcc.leases.has(7n), 'the replayed entry is not treated as a duplicate');
   await again.machine.stop();
+});
+
+void t.test('a write that runs out of memory at any record stops the machine, and the log replays it', async (t) => {
+  const commands: LooseCommand[] = [
+    { leaseGrant: { ID: 7n, TTL: 60 } },
+    put('a'),
+    { txn: { success: [put('b', 7n), put('c', 7n), put('d'), put('e')].map((one) => ({ requestPut: one.put })) } },
+    { leaseRevoke: { id: 7n } },
+    { deleteRange: { key: b('a'), rangeEnd: b('e') } },
+  ];
+  // oxlint-disable-next-line typescript/unbound-method
+  const { append } = RecordLog.prototype;
+  for (let failing = 1; failing <= 9; failing++) {
+    const { machine, backend, apply } = await open();
+    let calls = 0;
+    RecordLog.prototype.append = function (...args) {
+      if (++calls === failing) throw new RangeError('Array buffer allocation failed');
+      return append.apply(this, args);
+    };
+    t.throws(() => commands.forEach((command, i) => apply(i + 1, command)), /halfway: Array buffer/);
+    RecordLog.prototype.append = append;
+    await machine.stop();
+    const again = await open(backend);
+    commands.forEach((command, i) => again.apply(i + 1, command));
+    t.strictSame([keys(again.machine), again.machine.state.mvcc.revision], ['e', 5], `record ${failing}`);
+    await again.machine.stop();
+  }
 });
 
 /**

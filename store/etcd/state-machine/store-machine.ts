@@ -7,13 +7,13 @@ import type { AppliedEntry, StateMachine } from '../../../raft/runtime/types.ts'
 import type { Backend, BackendEntry, BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { decodeImage, encodeImage } from '../../backend/image.ts';
 import { WriteBehind } from '../../backend/write-behind.ts';
-import type { StoreSink, TxnResult } from '../../mvcc/types.ts';
+import type { StoreSink } from '../../mvcc/types.ts';
 import { alarmKind } from './alarms.ts';
 import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply-context.ts';
-import type { MachineListener, Outcome } from './machine-listener.ts';
+import type { MachineListener } from './machine-listener.ts';
 import { authRecord } from './auth-records.ts';
-import { commandCodec, entryCodec } from './command.ts';
+import { entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { applyChange, changeFault, fromConfChange } from './member-change.ts';
 import type { ProposedChange } from './member-change.ts';
@@ -85,6 +85,7 @@ export class StoreMachine implements StateMachine {
       onFailed: (error) => this.#listener.failed(error),
     });
     this.#observer = {
+      ranTxn: (result) => this.operations.ranTxn(result),
       leaseStarted: (lease) => this.#listener.leaseStarted(lease),
       leaseEnded: (id) => this.#listener.leaseEnded(id),
       alarmChanged: (name, active) => {
@@ -307,16 +308,7 @@ export class StoreMachine implements StateMachine {
       return;
     }
     const context = { state, observer: this.#observer, term, index };
-    const outcomes = entry.commands.map((bytes): Outcome => {
-      try {
-        const command = commandCodec.decode(bytes);
-        const result = applyCommand(context, command);
-        if (command.txn !== undefined) this.operations.ranTxn(result as TxnResult);
-        return { result };
-      } catch (error) {
-        return { error };
-      }
-    });
+    const outcomes = entry.commands.map((bytes) => applyCommand(context, bytes));
     this.#listener.applied(entry.session, entry, outcomes);
   }
 
