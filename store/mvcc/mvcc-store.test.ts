@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { keyBytes, keyName } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
 import type { LoadedRecord } from './mvcc-store.ts';
@@ -277,6 +278,41 @@ function reload(store: MvccStore, kept: Kept): MvccStore {
   loaded.endLoad();
   return loaded;
 }
+
+void t.test(
+  'a step of a compaction keeps to its budget however large a revision is, and a restart can follow it',
+  (t) => {
+    for (let seed = 1; seed <= 30; seed++) {
+      const random = seededRandom(seed);
+      const { store: atOnce } = make();
+      const kept = new Kept();
+      let store = new MvccStore(kept);
+      let excess = 0;
+      for (let round = 0; round < 30; round++) {
+        const success = Array.from({ length: random.below(100) }, (_, i) => ({
+          requestPut: { key: b(`k${i}`), value: zero },
+        }));
+        const from = `k${random.below(10)}`;
+        const behind = random.below(3);
+        for (const each of [store, atOnce]) {
+          each.txn({ compare: [], success, failure: [] });
+          del(each, from, 'l');
+          if (each.revision - behind > Math.max(0, each.compactRevision)) each.compact(each.revision - behind);
+        }
+        for (let steps = random.below(30); steps > 0; steps--) {
+          const budget = 1 + random.below(20);
+          const before = kept.records.size;
+          store.compactStep(budget);
+          // a deletion drops two records: the value and the tombstone
+          excess = Math.max(excess, before - kept.records.size - 2 * budget);
+        }
+        if (random.below(10) === 0) store = reload(store, kept);
+      }
+      t.strictSame([excess, store.hash(), store.sizeBytes], [0, atOnce.hash(), atOnce.sizeBytes], `seed ${seed}`);
+    }
+    t.end();
+  },
+);
 
 void t.test('a watch that starts at the compaction revision gets its delete event (etcd 19179)', (t) => {
   const { store, kept } = example();

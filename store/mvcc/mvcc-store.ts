@@ -62,6 +62,8 @@ export class MvccStore {
   #compactRevision = -1;
   /** the next revision to clean up after a compaction; see `compactStep` */
   #sweepNext = 1;
+  /** the next sub-revision to clean up in that revision */
+  #sweepSub = 0;
   /** tombstones below the compaction revision whose key was recreated later; `compactStep` drops them last */
   readonly #ended = new Set<Position>();
   /** true if the loaded records include some that a compaction has made unreadable */
@@ -148,6 +150,7 @@ export class MvccStore {
     if (revision > this.#revision) throw new MvccError('future-revision');
     // start the clean-up at the previous compaction revision, because the last clean-up kept that revision's tombstones
     this.#sweepNext = Math.min(this.#sweepNext, Math.max(1, this.#compactRevision));
+    if (this.#sweepNext === this.#compactRevision) this.#sweepSub = 0;
     this.#compactRevision = revision;
     this.#history.forgetPrevious(revision);
   }
@@ -166,14 +169,17 @@ export class MvccStore {
    */
   compactStep(budget: number): void {
     let left = budget;
+    const visit = (position: Position): boolean => {
+      if (this.#log.modRevision(position) !== this.#sweepNext) return false;
+      this.#sweepSub = this.#log.sub(position) + 1;
+      this.#sweep(position);
+      return --left > 0;
+    };
     for (; this.#sweepNext <= this.#compactRevision && left > 0; left--) {
-      this.#log.visitFrom(this.#sweepNext, (position) => {
-        if (this.#log.modRevision(position) !== this.#sweepNext) return false;
-        left--;
-        this.#sweep(position);
-        return true;
-      });
+      this.#log.visitFrom(this.#sweepNext, visit, this.#sweepSub);
+      if (left === 0) return;
       this.#sweepNext++;
+      this.#sweepSub = 0;
       // a watch may still start at the compaction revision itself
       this.#history.dropBefore(Math.min(this.#sweepNext, this.#compactRevision));
     }
@@ -255,7 +261,7 @@ export class MvccStore {
 
   /**
    * Hashes all data up to `revision` (0 is the current one). Hashes are comparable only if the compaction revisions
-   * match.
+   * match. It first finishes the clean-up after a compaction, which can take seconds; see `compactPending`.
    */
   hash(revision = 0): StoreHash {
     checkRevision(this.#base, revision);

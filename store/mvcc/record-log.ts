@@ -190,11 +190,12 @@ export class RecordLog {
     if (segment.settled) this.#tidy(segment);
   }
 
-  /** Visits the history's records from `revision` on, until `visit` returns false. */
-  visitFrom(revision: number, visit: (position: Position) => boolean): void {
+  /** Visits the history's records from `revision` and its sub-revision `sub` on, until `visit` returns false. */
+  visitFrom(revision: number, visit: (position: Position) => boolean, sub = 0): void {
     const history = this.#history;
-    let at = this.#segmentOf(revision);
-    let slot = history[at]?.firstFrom(revision) ?? 0;
+    // the last segment that starts earlier may contain the first record
+    let at = Math.max(0, partitionPoint(history, (segment) => segment.isBefore(0, revision, sub)) - 1);
+    let slot = history[at]?.firstFrom(revision, sub) ?? 0;
     for (; at < history.length; at++, slot = 0) {
       const segment = history[at]!;
       for (; slot < segment.count; slot++) if (!visit((segment.id << slotBits) | slot)) return;
@@ -272,11 +273,6 @@ export class RecordLog {
     this.#sparse.delete(segment);
     this.#segments[segment.id] = undefined;
     this.#freeIds.push(segment.id);
-  }
-
-  /** the index in `#history` of the last segment that starts before `revision`, where that revision may begin */
-  #segmentOf(revision: number): number {
-    return Math.max(0, partitionPoint(this.#history, (segment) => segment.modRevision(0) < revision) - 1);
   }
 
   #at(position: Position): RecordSegment {

@@ -209,18 +209,22 @@ export class RecordSegment {
   }
 
   /**
-   * Returns the first slot whose modRevision is at least `revision`, or `count` if there is none. The records must be
+   * Returns the first slot at or after this revision and sub-revision, or `count` if there is none. The records must be
    * in the order of their revisions.
    */
-  firstFrom(revision: number): number {
+  firstFrom(revision: number, sub: number): number {
     let low = 0;
     let high = this.#count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.modRevision(middle) < revision) low = middle + 1;
+      if (this.isBefore(middle, revision, sub)) low = middle + 1;
       else high = middle;
     }
     return low;
+  }
+
+  isBefore(slot: number, revision: number, sub: number): boolean {
+    return (this.modRevision(slot) - revision || this.sub(slot) - sub) < 0;
   }
 
   /** Frees unused memory. Call it after the last `append`. */

@@ -1,4 +1,4 @@
-import { type MemberDescription, describeBriefly } from '../services/describe.ts';
+import { type MemberDescription, describe } from '../services/describe.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
 import { callMetrics } from './call-metrics.ts';
 import { idLabel, peerMetrics } from './peer-metrics.ts';
@@ -8,7 +8,7 @@ import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 type Kind = 'gauge' | 'counter';
-type Row = readonly [name: string, kind: Kind, help: string, value: (d: Omit<MemberDescription, 'hash'>) => number];
+type Row = readonly [name: string, kind: Kind, help: string, value: (d: MemberDescription) => number];
 
 /** If etcd has the same metric, we use etcd's name for it. */
 const rows: readonly Row[] = [
@@ -89,7 +89,7 @@ function more(
 
 /** Returns all metrics of the member, in Prometheus' text format. */
 export function metricsOf(context: MemberContext): string {
-  const description = describeBriefly(context);
+  const description = describe(context);
   const lines = rows.map(([name, kind, help, value]) => metric(name, kind, help, [[{}, value(description)]]));
   return [
     ...lines,

@@ -1,7 +1,6 @@
 import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { waitForCompactionCleanup } from './peer-hash.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 import { compare, type Verdict } from './verdict.ts';
 import type { CorruptionCheckTimes } from '../options/member-options.ts';
@@ -85,9 +84,9 @@ export class CorruptionCheck {
 
   /** Runs one pass on the leader. Resolves with the result after it has raised the necessary alarms. */
   async check(): Promise<Verdict> {
-    const { machine, log, clock } = this.#context;
+    const { machine, log } = this.#context;
     for (let attempt = 1; ; attempt++) {
-      await waitForCompactionCleanup(machine, clock);
+      await machine.waitForCleanup();
       const { own, verdict } = await compare(
         this.#context.node.id,
         () => machine.state,

@@ -1,5 +1,4 @@
 import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { etcdError } from '../state-machine/errors.ts';
@@ -28,15 +27,6 @@ function fingerprint(): number {
  * different algorithm, so a mismatch with its hashes does not count as corruption.
  */
 export const hashScheme = fingerprint();
-
-/**
- * Waits until the clean-up after a compaction is complete. Only then is the data the same on all members, and hashing
- * no longer has to finish the clean-up synchronously.
- */
-export async function waitForCompactionCleanup(machine: MemberContext['machine'], clock: Clock): Promise<void> {
-  // read the store again each time, because a snapshot may replace it
-  while (machine.state.mvcc.compactPending && !machine.stopped) await sleep(pollMs, clock);
-}
 
 /**
  * Returns this member's hash at the revision that a peer requests, or at its own if it does not reach that one in time.

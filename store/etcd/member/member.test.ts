@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Etcd3 } from 'etcd3';
 import t from 'tap';
@@ -257,4 +258,16 @@ void t.test('a read-only txn creates no revision, and comparisons choose the bra
   const again = await client.call<TxnResponse>('KV/Txn', create);
   t.match(again, { succeeded: false, responses: [{ responseRange: { count: 1 } }], header: { revision: 2 } });
   t.match(await client.call('KV/Txn', { success: [{ requestRange: { key } }] }), { header: { revision: 2 } });
+});
+
+void t.test('describing a member does not finish the clean-up after a compaction in one blocking step', async (t) => {
+  const { cluster, client } = await single(t);
+  const success = Array.from({ length: 128 }, (_, i) => ({ requestPut: { key: bytes(`k${i}`) } }));
+  await Promise.all(Array.from({ length: 100 }, () => client.call('KV/Txn', { success })));
+  const compacted = client.call('KV/Compact', { revision: 101, physical: true });
+  const member = cluster.members[0]!;
+  while (member.describe().compactRevision < 0) await setImmediate();
+  t.equal(member.describe().hash, null);
+  await compacted;
+  t.type(member.describe().hash, 'number');
 });

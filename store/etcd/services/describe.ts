@@ -54,8 +54,11 @@ export interface MemberDescription {
   readonly recentLeaderChanges: readonly LeaderChangeDescription[];
   /** the number of leader changes by reason */
   readonly leaderChangesByReason: Readonly<Record<string, number>>;
-  /** the hash of the whole store. Healthy members with the same `revision` and `compactRevision` have the same hash */
-  readonly hash: number;
+  /**
+   * the hash of the whole store. Healthy members with the same `revision` and `compactRevision` have the same hash.
+   * Null while the member cleans up after a compaction
+   */
+  readonly hash: number | null;
   readonly auth: {
     readonly enabled: boolean;
     readonly revision: number;
@@ -73,16 +76,7 @@ export interface MemberDescription {
   readonly errors: readonly string[];
 }
 
-export const describe = (context: MemberContext): MemberDescription => ({
-  ...describeBriefly(context),
-  hash: context.machine.state.mvcc.hash().hash,
-});
-
-/**
- * Describes the member without the store's hash. Computing the hash would first have to finish the clean-up after a
- * compaction, and would block the event loop meanwhile.
- */
-export function describeBriefly(context: MemberContext): Omit<MemberDescription, 'hash'> {
+export function describe(context: MemberContext): MemberDescription {
   const raft = context.node.status();
   const { state } = context.machine;
   const { mvcc } = state;
@@ -126,8 +120,12 @@ export function describeBriefly(context: MemberContext): Omit<MemberDescription,
     })),
     alarms: alarmsOf(state).map(({ memberID, alarm }) => ({ memberId: idToHex(memberID), alarm })),
     errors: statusErrors(context),
+    hash: mvcc.compactPending ? null : mvcc.hash().hash,
   };
 }
+
+/** long enough for the clean-up after most compactions, and well below the callers' timeouts */
+const hashWaitMs = 300;
 
 const emptyCodec = { encode: () => new Uint8Array(0), decode: () => ({}) };
 const jsonCodec = {
@@ -142,6 +140,6 @@ export const describeMethods = (context: MemberContext): Method[] => [
     kind: 'unary',
     request: emptyCodec,
     response: jsonCodec,
-    handle: () => describe(context),
+    handle: () => context.machine.waitForCleanup(hashWaitMs).then(() => describe(context)),
   },
 ];

@@ -56,16 +56,9 @@ async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Pro
   return context.auth.enabled ? context.auth.read(call, (access) => access.txn(t), act) : act();
 }
 
-/** How often a Compact request with `physical` checks whether the old revisions have been deleted. */
-const compactPollMs = 5;
-
 async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  // look up `mvcc` on each poll, because installing a Raft snapshot replaces it. Give up if the store stops, because
-  // the compaction would never finish
-  while (request.physical && !context.machine.stopped && context.machine.state.mvcc.compactPending) {
-    await new Promise<void>((resolve) => context.clock.after(compactPollMs, resolve));
-  }
+  if (request.physical) await context.machine.waitForCleanup();
   return result;
 }
 

@@ -11,7 +11,6 @@ import { alarmAction, alarmNames, alarmsOf } from '../state-machine/alarms.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 import { downgrade } from './downgrade.ts';
-import { waitForCompactionCleanup } from '../corruption/peer-hash.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import { unary } from './service.ts';
@@ -54,7 +53,7 @@ async function alarm(context: MemberContext, request: AlarmRequest, call: Caller
 }
 
 async function hashKv(context: MemberContext, request: HashKVRequest): Promise<object> {
-  await waitForCompactionCleanup(context.machine, context.clock);
+  await context.machine.waitForCleanup();
   const { hash, revision, compactRevision } = context.machine.state.mvcc.hash(request.revision);
   return { hash, compactRevision, hashRevision: revision };
 }
@@ -80,7 +79,7 @@ export const maintenanceMethods = (context: MemberContext): Method[] => [
     withHeader(context, await hashKv(context, { revision: 0 })),
   ),
   unary(context, '/etcdserverpb.Maintenance/Defragment', async () => {
-    await waitForCompactionCleanup(context.machine, context.clock);
+    await context.machine.waitForCleanup();
     if (!context.machine.stopped) await context.machine.compactBackend();
     return {};
   }),
