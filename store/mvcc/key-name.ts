@@ -6,7 +6,7 @@ import { latin1Of } from '../../base/text/latin1.ts';
  */
 export type KeyName = string;
 
-export const keyName: (key: Uint8Array) => KeyName = latin1Of;
+export const keyName = (key: Uint8Array): KeyName => latin1Of(key);
 
 export const keyBytes = (name: KeyName): Uint8Array => {
   const bytes = new Uint8Array(name.length);

@@ -2,9 +2,8 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { keyBytes, keyName } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
-import type { LoadedRecord } from './mvcc-store.ts';
 import { MvccError } from './types.ts';
-import type { Compare, RequestOp, StoredValue, StoreSink } from './types.ts';
+import type { Compare, NewRecord, RequestOp, StoredValue, StoreSink } from './types.ts';
 
 const b = (text: string): Uint8Array => keyBytes(text);
 const zero = new Uint8Array([0]);
@@ -269,7 +268,7 @@ void t.test('compact does not change reads at or after the compaction revision',
 });
 
 function reload(store: MvccStore, kept: Kept): MvccStore {
-  const records: LoadedRecord[] = [...kept.records.values()];
+  const records: NewRecord[] = [...kept.records.values()];
   const loaded = new MvccStore(kept);
   const { revision, compactRevision } = store;
   loaded.beginLoad({ revision, compactRevision, leases: [...store.leases.values()] });
@@ -345,14 +344,14 @@ void t.test('the revision does not go down when the newest records are compacted
 void t.test(
   'loading accepts data with no record at the compaction revision, as when etcd has compacted at a deletion',
   (t) => {
-    const compacted = (revision: number, records: readonly LoadedRecord[]): MvccStore => {
+    const compacted = (revision: number, records: readonly NewRecord[]): MvccStore => {
       const { store } = make();
       store.beginLoad({ revision, compactRevision: 5, leases: [] });
       for (const record of records) store.loadRecord(record);
       store.endLoad();
       return store;
     };
-    const record = (modRevision: number): LoadedRecord => {
+    const record = (modRevision: number): NewRecord => {
       return { key: b('k'), value: b('v'), createRevision: 3, modRevision, version: 1, lease: 0n, sub: 0 };
     };
     for (const records of [[], [record(3)]]) {
@@ -442,5 +441,16 @@ void t.test('counting 100,000 keys is fast, because it visits chunks of the inde
     store.range({ key: b('/registry/pods/ns-7/'), rangeEnd: b('/registry/pods/ns-70'), countOnly: true }).count,
     1000,
   );
+  t.end();
+});
+
+void t.test('the hash is that of earlier releases, whose members compare theirs with it', (t) => {
+  const { store } = make();
+  const random = seededRandom(1);
+  const bytes = (length: number): Uint8Array => Uint8Array.from({ length }, () => random.below(256));
+  store.leaseGrant(-7n, 60);
+  for (let i = 0; i < 200; i++) store.put({ key: bytes(1 + (i % 9)), value: bytes(i), lease: i % 3 === 0 ? -7n : 0n });
+  store.leaseRevoke(-7n);
+  t.equal(store.hash().hash, 205898064);
   t.end();
 });

@@ -7,9 +7,9 @@ import { keyName } from './key-name.ts';
 import type { KeyName } from './key-name.ts';
 import { noKey } from './key-table.ts';
 import type { KeyId } from './key-table.ts';
-import { recordHash } from './record-hash.ts';
 import { noPosition, RecordLog } from './record-log.ts';
 import type { Position, SegmentLimits } from './record-log.ts';
+import type { EncodedRecord } from './record-message.ts';
 import { checkPut, checkRevision, WriteTxn } from './write-txn.ts';
 import type { TxnBase } from './write-txn.ts';
 import { MvccError } from './types.ts';
@@ -18,11 +18,11 @@ import type {
   DeleteRangeRequest,
   DeleteRangeResult,
   Lease,
+  NewRecord,
   PutRequest,
   PutResult,
   RangeRequest,
   RangeResult,
-  StoredValue,
   StoreSink,
   TxnRequest,
   TxnResult,
@@ -46,7 +46,6 @@ export interface StoreMeta {
   readonly compactRevision: number;
   readonly leases: readonly Pick<Lease, 'id' | 'ttl' | 'renewals'>[];
 }
-export type LoadedRecord = Omit<StoredValue, 'hash'>;
 
 /**
  * All keys with their values since the last compaction, and all leases. The state depends only on the order of the
@@ -89,8 +88,8 @@ export class MvccStore {
         return store.#compactRevision;
       },
       hasLease: (id) => this.#leases.has(id),
-      add: (name, id, record, leaseBefore) => {
-        const position = this.#add(name, id, record, leaseBefore);
+      add: (name, id, record) => {
+        const position = this.#add(name, id, record);
         this.#sink.putRecord(record, this.#log.message(position));
       },
     };
@@ -304,15 +303,12 @@ export class MvccStore {
   }
 
   /** Adds a copy of a saved record. */
-  loadRecord(record: LoadedRecord): void {
-    const { key, createRevision, modRevision, version, value, lease, sub } = record;
-    const name = keyName(key);
+  loadRecord(record: NewRecord | EncodedRecord): void {
+    const { modRevision, version } = record;
+    const name = 'name' in record ? record.name : keyName(record.key);
     const id = this.#index.find(name);
-    const before = id === noKey ? noPosition : this.#index.latest(id);
     this.#loadedUnswept ||= modRevision <= this.#compactRevision && (id !== noKey || version === 0);
-    const hash = recordHash(key, value, modRevision, sub, createRevision, version, lease);
-    const kept = { key, createRevision, modRevision, version, value, lease, sub, hash };
-    this.#add(name, id, kept, before === noPosition ? 0n : this.#log.lease(before));
+    this.#add(name, id, record);
     if (modRevision < this.#history.firstRevision) return;
     if (modRevision === this.#history.lastRevision) return;
     if (modRevision > this.#compactRevision) this.#bridgeCompaction();
@@ -375,13 +371,14 @@ export class MvccStore {
     log.drop(position);
   }
 
-  #add(name: KeyName, id: KeyId, record: StoredValue, leaseBefore: bigint): Position {
+  #add(name: KeyName, id: KeyId, record: NewRecord | EncodedRecord): Position {
     const before = id === noKey ? noPosition : this.#index.newest(id);
     const position = this.#log.append(record, before);
     this.#index.append(name, id, position);
-    this.#sizeBytes += record.key.length + record.value.length + recordOverheadBytes;
-    this.#hashSum = (this.#hashSum + record.hash) >>> 0;
+    this.#sizeBytes += this.#log.contentBytes(position) + recordOverheadBytes;
+    this.#hashSum = (this.#hashSum + this.#log.hash(position)) >>> 0;
     const { lease } = record;
+    const leaseBefore = before === noPosition ? 0n : this.#log.lease(before);
     if (leaseBefore !== 0n && leaseBefore !== lease) this.#leases.get(leaseBefore)?.keys.delete(name);
     if (lease !== 0n) this.#leases.get(lease)?.keys.add(name);
     return position;

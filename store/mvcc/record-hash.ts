@@ -1,36 +1,40 @@
-/** Hashes the bytes with FNV-1a, using `hash` as the initial value. */
-function overBytes(hash: number, bytes: Uint8Array): number {
-  const { length } = bytes; // read once, or V8's mid-tier compiler calls the getter for each byte
-  let h = Math.imul(hash ^ length, 0x01000193);
-  for (let i = 0; i < length; i++) h = Math.imul(h ^ bytes[i]!, 0x01000193);
+import type { RecordNumbers } from './types.ts';
+
+const fnvOffset = 0x811c9dc5 | 0;
+const fnvPrime = 0x01000193;
+
+/** Hashes `length` bytes at offset `from` with FNV-1a. `hash` is the result for the bytes before them. */
+export function bytesHash(bytes: DataView, from: number, length: number, hash = fnvOffset): number {
+  const end = from + length;
+  let h = Math.imul(hash ^ length, fnvPrime);
+  let at = from;
+  // reading four bytes at once saves three bounds checks
+  for (; at + 4 <= end; at += 4) {
+    const word = bytes.getInt32(at, true);
+    h = Math.imul(h ^ (word & 255), fnvPrime);
+    h = Math.imul(h ^ ((word >> 8) & 255), fnvPrime);
+    h = Math.imul(h ^ ((word >> 16) & 255), fnvPrime);
+    h = Math.imul(h ^ (word >>> 24), fnvPrime);
+  }
+  for (; at < end; at++) h = Math.imul(h ^ bytes.getUint8(at), fnvPrime);
   return h;
 }
 
 function overNumber(hash: number, value: number): number {
-  const h = Math.imul(hash ^ (value >>> 0), 0x01000193);
-  return Math.imul(h ^ Math.floor(value / 4294967296), 0x01000193);
+  const h = Math.imul(hash ^ (value >>> 0), fnvPrime);
+  return Math.imul(h ^ Math.floor(value / 4294967296), fnvPrime);
 }
 
 /**
- * A 32-bit hash of a record. The hash of a store is the sum of its records' hashes, so it is easy to update
- * with each change. To get the store's hash at an earlier revision, subtract the hashes of later records.
+ * A 32-bit hash of a record; `content` is the `bytesHash` of its key and value. The hash of a store is the sum of its
+ * records' hashes, so it is easy to update. For the hash at an earlier revision, subtract the hashes of later records.
  */
-export function recordHash(
-  key: Uint8Array,
-  value: Uint8Array,
-  modRevision: number,
-  sub: number,
-  createRevision: number,
-  version: number,
-  lease: bigint,
-): number {
-  let h = overBytes(0x811c9dc5, key);
-  h = overBytes(h, value);
-  h = overNumber(h, modRevision);
-  h = overNumber(h, sub);
-  h = overNumber(h, createRevision);
-  h = overNumber(h, version);
-  if (lease !== 0n) h = overNumber(h, Number(BigInt.asUintN(48, lease)));
+export function recordHash(content: number, record: RecordNumbers): number {
+  let h = overNumber(content, record.modRevision);
+  h = overNumber(h, record.sub);
+  h = overNumber(h, record.createRevision);
+  h = overNumber(h, record.version);
+  if (record.lease !== 0n) h = overNumber(h, Number(BigInt.asUintN(48, record.lease)));
   // mix the bits, because the hashes are summed, and the low bits of FNV are poorly distributed
   h ^= h >>> 16;
   h = Math.imul(h, 0x85ebca6b);

@@ -4,20 +4,20 @@ import { keyBytes, keyName } from './key-name.ts';
 import { noPosition, RecordLog } from './record-log.ts';
 import type { Position } from './record-log.ts';
 import { RecordSegment } from './record-segment.ts';
-import type { StoredValue } from './types.ts';
+import type { NewRecord } from './types.ts';
 
 const pairs = { slotsMin: 2, slotsMax: 2, bytesMin: 256, bytesMax: 256 };
 
-function record(modRevision: number, key: string, value: string, more: Partial<StoredValue> = {}): StoredValue {
-  const fields = { createRevision: modRevision, version: 1, lease: 0n, sub: 0, hash: modRevision * 7, ...more };
+function record(modRevision: number, key: string, value: string, more: Partial<NewRecord> = {}): NewRecord {
+  const fields = { createRevision: modRevision, version: 1, lease: 0n, sub: 0, ...more };
   return { key: keyBytes(key), value: keyBytes(value), modRevision, ...fields };
 }
-const shown = ({ key, value, modRevision, version }: StoredValue): string =>
+const shown = ({ key, value, modRevision, version }: NewRecord): string =>
   `${modRevision}${keyName(key)}${version === 0 ? '†' : ''}${keyName(value)}`;
 
 void t.test('the example drawn in record-segment.ts behaves as described', (t) => {
   const segment = new RecordSegment(0, 4, 100);
-  const third = { ...record(4, 'x', 'c'), createRevision: 2, version: 2, lease: 9n, sub: 3, hash: 2 ** 32 - 1 };
+  const third = { ...record(4, 'x', 'c'), createRevision: 2, version: 2, lease: 9n, sub: 3, hash: 1560485052 };
   segment.append(record(2, 'x', 'a'), -1, -1);
   segment.append(record(3, 'y', 'bb'), -1, -1);
   t.equal(segment.append(third, 0, 0), 2);
@@ -57,7 +57,7 @@ class Held {
     this.#log = log;
     this.#key = key;
   }
-  put(modRevision: number, value = '', more: Partial<StoredValue> = {}): void {
+  put(modRevision: number, value = '', more: Partial<NewRecord> = {}): void {
     const previous = this.positions.at(-1) ?? noPosition;
     this.positions.push(this.#log.append(record(modRevision, this.#key, value, more), previous));
   }
@@ -163,8 +163,8 @@ class LogModel {
   readonly #random;
   readonly #keys = new Map<string, Held>();
   /** the records of each key, oldest first */
-  readonly #wanted = new Map<string, StoredValue[]>();
-  #all: StoredValue[] = [];
+  readonly #wanted = new Map<string, NewRecord[]>();
+  #all: NewRecord[] = [];
   #revision = 1;
   #first = 2;
 

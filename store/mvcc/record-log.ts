@@ -1,11 +1,10 @@
 import { assert } from '../../base/assert.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 import { RecordList } from './record-list.ts';
-import { messageBytesMax } from './record-message.ts';
+import { type EncodedRecord, messageBytesMax } from './record-message.ts';
 import { RecordSegment } from './record-segment.ts';
-import { keyName } from './key-name.ts';
 import type { KeyName } from './key-name.ts';
-import type { StoredValue } from './types.ts';
+import type { NewRecord, StoredValue } from './types.ts';
 
 /**
  * The position of a record: segment × 4096 + slot, a small integer.
@@ -77,7 +76,7 @@ export class RecordLog {
    * Appends a copy of a record, which must not be older than the last one. `previous` is the position of the newest
    * record with the same key, or -1.
    */
-  append(record: StoredValue, previous: Position): Position {
+  append(record: NewRecord | EncodedRecord, previous: Position): Position {
     const bytes = messageBytesMax(record);
     const history = this.#history;
     let open = history[history.length - 1];
@@ -117,7 +116,7 @@ export class RecordLog {
   }
 
   name(position: Position): KeyName {
-    return keyName(this.key(position));
+    return this.#at(position).name(position & slotMask);
   }
 
   /** Negative if the record's key is less than `name`, 0 if they are equal. */

@@ -1,6 +1,8 @@
+import { latin1Of } from '../../base/text/latin1.ts';
 import type { KeyName } from './key-name.ts';
-import { numberBytes, writeMessage } from './record-message.ts';
-import type { StoredValue } from './types.ts';
+import { bytesHash, recordHash } from './record-hash.ts';
+import { type EncodedRecord, numberBytes, writeMessage } from './record-message.ts';
+import type { NewRecord, StoredValue } from './types.ts';
 
 const numbersPerSlot = 3;
 const modAt = 0;
@@ -50,6 +52,8 @@ export class RecordSegment {
   #bytes: Uint8Array;
   /** cached, because reading `bytes.buffer` is a call into V8 */
   #buffer: ArrayBufferLike;
+  /** another view of `bytes` */
+  #data: DataView;
   /** exists only if a record has a lease */
   #leases: BigInt64Array | undefined;
 
@@ -60,6 +64,7 @@ export class RecordSegment {
     this.#words = new Uint32Array(slots * wordsPerSlot);
     this.#bytes = new Uint8Array(bytes);
     this.#buffer = this.#bytes.buffer;
+    this.#data = new DataView(this.#buffer);
   }
 
   get count(): number {
@@ -85,9 +90,11 @@ export class RecordSegment {
    * Copies a record into this segment; call `fits` first. `beside` is a slot of this segment with the same key, or -1.
    * `previous` is the log position of the key's previous record. Returns the new slot.
    */
-  append(record: StoredValue, beside: number, previous: number): number {
+  append(record: NewRecord | EncodedRecord, beside: number, previous: number): number {
     const slot = this.#count++;
-    const { key, value, lease } = record;
+    const isEncoded = 'message' in record;
+    const keyLength = isEncoded ? record.name.length : record.key.length;
+    const valueLength = isEncoded ? record.valueLength : record.value.length;
     const n = slot * numbersPerSlot;
     const numbers = this.#numbers;
     numbers[n + modAt] = record.modRevision;
@@ -96,14 +103,21 @@ export class RecordSegment {
     const w = slot * wordsPerSlot;
     const words = this.#words;
     words[w + subAt] = record.sub;
-    words[w + hashAt] = record.hash;
     words[w + firstAt] = beside < 0 ? slot : words[beside * wordsPerSlot + firstAt]!;
     words[w + messageAt] = this.#used;
-    words[w + keyLengthAt] = key.length;
-    words[w + valueLengthAt] = value.length;
+    words[w + keyLengthAt] = keyLength;
+    words[w + valueLengthAt] = valueLength;
     words[w + previousAt] = previous;
-    if (lease !== 0n) (this.#leases ??= new BigInt64Array(this.#slots))[slot] = lease;
-    this.#used = writeMessage(this.#bytes, this.#used, record);
+    if (record.lease !== 0n) (this.#leases ??= new BigInt64Array(this.#slots))[slot] = record.lease;
+    if (isEncoded) {
+      this.#bytes.set(record.message, this.#used);
+      this.#used += record.message.length;
+    } else this.#used = writeMessage(this.#bytes, this.#used, record);
+    const keyHash = bytesHash(this.#data, this.#keyAt(slot), keyLength);
+    words[w + hashAt] = recordHash(
+      bytesHash(this.#data, this.#valueAt(slot, valueLength), valueLength, keyHash),
+      record,
+    );
     this.live++;
     return slot;
   }
@@ -154,6 +168,11 @@ export class RecordSegment {
     return this.#view(this.#keyAt(slot), this.keyLength(slot));
   }
 
+  name(slot: number): KeyName {
+    const at = this.#keyAt(slot);
+    return latin1Of(this.#bytes, at, at + this.keyLength(slot));
+  }
+
   /** Negative if the key is less than `name`, 0 if they are equal. */
   compareKey(slot: number, name: KeyName): number {
     const length = this.keyLength(slot);
@@ -178,9 +197,7 @@ export class RecordSegment {
 
   value(slot: number): Uint8Array {
     const length = this.#words[slot * wordsPerSlot + valueLengthAt]!;
-    const revisions = numberBytes(this.createRevision(slot)) + numberBytes(this.modRevision(slot));
-    const afterKey = revisions + numberBytes(this.version(slot)) + numberBytes(length);
-    return this.#view(this.#keyAt(slot) + this.keyLength(slot) + afterKey, length);
+    return this.#view(this.#valueAt(slot, length), length);
   }
 
   /** the record as a protobuf message; see record-message.ts */
@@ -237,6 +254,7 @@ export class RecordSegment {
     }
     if (this.#used < this.#bytes.length * (1 - slackMax)) this.#bytes = this.#bytes.slice(0, this.#used);
     this.#buffer = this.#bytes.buffer;
+    this.#data = new DataView(this.#buffer);
   }
 
   #messageAt(slot: number): number {
@@ -245,6 +263,11 @@ export class RecordSegment {
 
   #keyAt(slot: number): number {
     return this.#messageAt(slot) + numberBytes(this.keyLength(slot));
+  }
+
+  #valueAt(slot: number, length: number): number {
+    const revisions = numberBytes(this.createRevision(slot)) + numberBytes(this.modRevision(slot));
+    return this.#keyAt(slot) + this.keyLength(slot) + revisions + numberBytes(this.version(slot)) + numberBytes(length);
   }
 
   #view(at: number, length: number): Uint8Array {

@@ -24,6 +24,10 @@ export interface StoredValue extends KeyValue {
   readonly hash: number;
 }
 
+/** A record that is not in the store's memory yet. */
+export type NewRecord = Omit<StoredValue, 'hash'>;
+export type RecordNumbers = Omit<NewRecord, 'key' | 'value'>;
+
 /** The key-value pairs of a response. */
 export interface KeyValues extends LazyList<KeyValue>, Iterable<KeyValue> {
   /** the size of all keys and values */
@@ -153,7 +157,7 @@ export type RecordId = Pick<StoredValue, 'modRevision' | 'sub'>;
 /** Receives the data that must become durable. The store calls it for each write, in order, as it applies a change. */
 export interface StoreSink {
   /** `message` is the encoded record, and never changes. The record's key and value belong to the request. */
-  putRecord(record: StoredValue, message: Uint8Array): void;
+  putRecord(record: NewRecord, message: Uint8Array): void;
   /** a compaction has removed the record */
   dropRecord(record: RecordId): void;
   putLease(lease: Lease): void;

@@ -5,7 +5,6 @@ import { noKey } from './key-table.ts';
 import type { KeyId } from './key-table.ts';
 import { collect, readRange } from './range.ts';
 import type { Readable } from './range.ts';
-import { recordHash } from './record-hash.ts';
 import { noPosition } from './record-log.ts';
 import { MvccError } from './types.ts';
 import type {
@@ -13,13 +12,13 @@ import type {
   DeleteRangeRequest,
   DeleteRangeResult,
   KeyValues,
+  NewRecord,
   PutRequest,
   PutResult,
   RangeRequest,
   RangeResult,
   RequestOp,
   ResponseOp,
-  StoredValue,
   TxnRequest,
   TxnResult,
 } from './types.ts';
@@ -31,8 +30,8 @@ export interface TxnBase extends Readable {
   readonly revision: number;
   readonly compactRevision: number;
   hasLease(id: bigint): boolean;
-  /** Stores a copy of the record, and moves the key from `leaseBefore` to its new lease. `id` is the key's index id. */
-  add(name: KeyName, id: KeyId, record: StoredValue, leaseBefore: bigint): void;
+  /** Stores a copy of the record, and moves the key to its new lease. `id` is the key's index id. */
+  add(name: KeyName, id: KeyId, record: NewRecord): void;
 }
 
 /**
@@ -79,9 +78,7 @@ export class WriteTxn {
     const createRevision = isNew ? revision : log.createRevision(before);
     const version = isNew ? 1 : log.version(before) + 1;
     const sub = this.#changes++;
-    const hash = recordHash(key, value, revision, sub, createRevision, version, lease);
-    const record = { key, createRevision, modRevision: revision, version, value, lease, sub, hash };
-    this.#base.add(name, id, record, leaseBefore);
+    this.#base.add(name, id, { key, createRevision, modRevision: revision, version, value, lease, sub });
     return { header: { revision }, prevKv: p.prevKv ? previous : undefined };
   }
 
@@ -98,13 +95,10 @@ export class WriteTxn {
   delete(name: KeyName): void {
     const { index, log } = this.#base;
     const id = index.find(name);
-    const before = index.newest(id);
-    const key = log.key(before);
+    const key = log.key(index.newest(id));
     const modRevision = this.#base.revision + 1;
     const sub = this.#changes++;
-    const hash = recordHash(key, noBytes, modRevision, sub, 0, 0, 0n);
-    const record = { key, createRevision: 0, modRevision, version: 0, value: noBytes, lease: 0n, sub, hash };
-    this.#base.add(name, id, record, log.lease(before));
+    this.#base.add(name, id, { key, createRevision: 0, modRevision, version: 0, value: noBytes, lease: 0n, sub });
   }
 
   /** Runs all checks before the first change, so a failed transaction changes nothing. */

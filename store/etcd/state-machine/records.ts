@@ -16,8 +16,7 @@
  */
 import { etcd } from './command.ts';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
-import type { LoadedRecord } from '../../mvcc/mvcc-store.ts';
-import type { Lease, RecordId } from '../../mvcc/types.ts';
+import type { Lease, NewRecord, RecordId } from '../../mvcc/types.ts';
 
 const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
@@ -63,10 +62,13 @@ export function recordKey(record: RecordId): Uint8Array {
 
 export const recordValue = (record: KeyValue): Uint8Array => kvCodec.encode(record);
 
-export function parseRecord(key: Uint8Array, value: Uint8Array): LoadedRecord {
-  const sub = ((key[9]! << 24) | (key[10]! << 16) | (key[11]! << 8) | key[12]!) >>> 0;
+/** the sub-revision in a record's key */
+export const subOf = (key: Uint8Array): number =>
+  ((key[9]! << 24) | (key[10]! << 16) | (key[11]! << 8) | key[12]!) >>> 0;
+
+export function parseRecord(key: Uint8Array, value: Uint8Array): NewRecord {
   const { key: name, createRevision, modRevision, version, value: content, lease } = kvCodec.decode(value);
-  return { key: name, createRevision, modRevision, version, value: content, lease, sub };
+  return { key: name, createRevision, modRevision, version, value: content, lease, sub: subOf(key) };
 }
 
 export function leaseKey(id: bigint): Uint8Array {

@@ -2,9 +2,20 @@ import { AssertionError } from '../../../base/assert.ts';
 import { AuthStore, type AuthMeta } from '../../auth/auth-store.ts';
 import { type Backend, BackendError, type VisitEntry, visitEntries } from '../../backend/backend.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
+import { readMessage } from '../../mvcc/record-message.ts';
 import type { Lease, StoreSink } from '../../mvcc/types.ts';
 import { authKey, parseAuthRole, parseAuthUser } from './auth-records.ts';
-import { indexKey, metaKey, nameOfKey, parseJson, parseLease, parseRecord, prefixes, recordRange } from './records.ts';
+import {
+  indexKey,
+  metaKey,
+  nameOfKey,
+  parseJson,
+  parseLease,
+  parseRecord,
+  prefixes,
+  recordRange,
+  subOf,
+} from './records.ts';
 import { Sessions } from './sessions.ts';
 import type { SessionRecord } from './sessions.ts';
 import type { MemberRecord } from '../options/member-record.ts';
@@ -63,7 +74,7 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   const mvcc = new MvccStore(sink);
   mvcc.beginLoad({ ...meta, leases });
   const load: VisitEntry = (key, value) => {
-    if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
+    if (key[0] === recordRange.gte[0]) mvcc.loadRecord(readMessage(value, subOf(key)) ?? parseRecord(key, value));
   };
   try {
     // scan the whole backend: nearly all entries are MVCC records, and a full scan is faster than a range read

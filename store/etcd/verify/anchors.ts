@@ -1,7 +1,7 @@
 import type { PutRequest, RequestOp } from '../../../wire/proto/etcd-types.ts';
 import { keyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
-import { recordHash } from '../../mvcc/record-hash.ts';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 import type { Write } from './write-effects.ts';
 
 /**
@@ -14,8 +14,7 @@ export interface Anchor {
   readonly revision: number;
 }
 
-const fingerprintOf = (key: Uint8Array, value: Uint8Array): string =>
-  `${recordHash(key, value, 0, 0, 0, 0, 0n)} ${keyName(key)}`;
+const fingerprintOf = (key: Uint8Array, value: Uint8Array): string => `${crc32c(value)} ${keyName(key)}`;
 
 function* putsIn({ requestPut, requestTxn }: Partial<RequestOp>): Generator<PutRequest> {
   if (requestPut) yield requestPut;

@@ -1,4 +1,4 @@
-import type { LoadedRecord } from '../../mvcc/mvcc-store.ts';
+import type { NewRecord } from '../../mvcc/types.ts';
 import { parseRecord } from '../state-machine/records.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
 import { Faults } from './fault.ts';
@@ -43,7 +43,7 @@ export class RecordCheck {
       this.#fault(`a record's key has ${key.length} bytes`);
       return;
     }
-    let record: LoadedRecord;
+    let record: NewRecord;
     const revision = Number(Buffer.from(key).readBigUInt64BE(1));
     try {
       record = parseRecord(key, value);
@@ -72,7 +72,7 @@ export class RecordCheck {
     this.#faults.add({ file: this.#directory, what });
   }
 
-  #checkPlace({ key, modRevision, sub }: LoadedRecord, revision: number): void {
+  #checkPlace({ key, modRevision, sub }: NewRecord, revision: number): void {
     const { compactRevision } = this.#meta;
     if (modRevision !== revision) this.#fault(`the record of revision ${revision} has mod revision ${modRevision}`);
     if (key.length === 0) this.#fault(`the record of revision ${revision} has no key`);
@@ -88,7 +88,7 @@ export class RecordCheck {
     this.#sub = sub;
   }
 
-  #checkKey({ key, createRevision, modRevision, version, lease }: LoadedRecord): void {
+  #checkKey({ key, createRevision, modRevision, version, lease }: NewRecord): void {
     const name = Buffer.from(key).toString('latin1');
     const before = this.#last.get(name);
     this.#last.set(name, { createRevision, version, lease });
