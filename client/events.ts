@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Event } from '../api/types/core-v1.ts';
 import { BoundedQueue } from '../base/bounded-queue.ts';
 import type { Clock } from '../base/clock.ts';
-import { rfc3339, systemClock } from '../base/clock.ts';
+import { elapsedMs, rfc3339, systemClock } from '../base/clock.ts';
 import { silentLog } from '../base/log.ts';
 import type { Log } from '../base/log.ts';
 import { isNotFound, messageOf } from './api-errors.ts';
@@ -182,7 +182,7 @@ class Recorder implements EventRecorder {
   }
 
   #takeToken(object: string): boolean {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = elapsedMs(this.#clock);
     const before = this.#budgets.get(object) ?? { tokens: burstPerObject, atMs: nowMs };
     const tokens = Math.min(burstPerObject, before.tokens + (nowMs - before.atMs) / refillMs);
     this.#budgets.set(object, { tokens: tokens >= 1 ? tokens - 1 : tokens, atMs: nowMs });

@@ -60,11 +60,11 @@ export class ClusterHost {
     const id = ++this.#lastId;
     const answered = new Promise((resolve, reject) => {
       if (!this.#process.connected) return reject(new UserError('the cluster has ended'));
+      this.#process.send({ id, call, args } satisfies Request); // first, because it throws if `args` is not JSON
       this.#waiting.set(id, { resolve, reject });
       // ref both process and channel: if the process dies, its channel closes before the exit event arrives
       this.#process.ref();
       this.#process.channel?.ref();
-      this.#process.send({ id, call, args } satisfies Request);
     });
     return answered as ReturnType<HostCalls[K]>;
   }

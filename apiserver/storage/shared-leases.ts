@@ -1,4 +1,4 @@
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, elapsedMs } from '../../base/clock.ts';
 import { EtcdError, type EtcdClient } from './etcd-client.ts';
 
 /**
@@ -48,7 +48,7 @@ export class SharedLeases {
   }
 
   #take(ttlSeconds: number): Shared {
-    const now = this.#clock.monotonicMs();
+    const now = elapsedMs(this.#clock);
     let shared = this.#current.get(ttlSeconds);
     if (shared === undefined || now >= shared.untilMs || shared.objects >= leaseObjectsMax) {
       const lease = this.#client.leaseGrant(ttlSeconds + leaseReuseSeconds);

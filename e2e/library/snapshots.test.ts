@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { Test } from 'tap';
+import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { Job } from '../../api/types/batch-v1.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { seededRandom } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { configMaps, deployments, jobs, namespaces, nodes, pods } from '../../client/resources.ts';
+import { configMaps, events, deployments, jobs, namespaces, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
@@ -150,6 +151,39 @@ void t.test('a new cluster begins with a saved snapshot', async (t) => {
   await t.test('clock.advance lets time pass, while nodes stay ready and tokens stay valid', (t) =>
     letTimePass(t, cluster, client),
   );
+
+  await t.test('after clock.advance, new events are kept, and autoscalers have waited', async (t) => {
+    const labels = { app: 'timed' };
+    const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '100m' } } }];
+    const target = { apiVersion: 'apps/v1', kind: 'Deployment' };
+    const metadata = { name: 'timed' };
+    const template = { metadata: { labels }, spec: { containers } };
+    await cluster.apply({ ...target, metadata, spec: { selector: { matchLabels: labels }, template } });
+    const scalings = async (): Promise<string[]> =>
+      (await client.resource(events).list({ fieldSelector: 'involvedObject.name=timed' })).items.map(
+        ({ message }) => message ?? '',
+      );
+    // the spam filter allows 25 events at once
+    for (let replicas = 2; replicas <= 28; replicas++) {
+      await cluster.clock.advance('2h');
+      await cluster.patch('deployment/timed', { spec: { replicas } });
+      await eventually('the event is there', async () =>
+        (await scalings()).some((text) => text.endsWith(`to ${replicas}`)),
+      );
+    }
+    await eventually('older events expire', async () => (await scalings()).length <= 1);
+    t.equal((await scalings()).length, 1);
+
+    const spec = { scaleTargetRef: { ...target, ...metadata }, maxReplicas: 30 };
+    await cluster.apply({ apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata, spec });
+    await cluster.waitUntil(
+      async () => {
+        await cluster.clock.advance('6m');
+        return (await cluster.get<Deployment>('deployment/timed')).spec?.replicas === 1;
+      },
+      { timeoutMs: 120_000 },
+    );
+  });
 });
 
 async function letTimePass(t: Test, cluster: library.RunningCluster, client: KubeClient): Promise<void> {

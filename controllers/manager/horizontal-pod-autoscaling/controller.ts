@@ -1,6 +1,6 @@
 import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
+import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
@@ -94,9 +94,9 @@ class Autoscalers {
   async #observe(key: string, autoscaler: HorizontalPodAutoscaler, { scale }: TargetScale): Promise<AutoscalerView> {
     const { clock, settings } = this.#context;
     const { namespace } = splitKey(key);
-    const elapsedMs = clock.monotonicMs();
-    const history = this.#histories.get(key) ?? newHistory(scale.spec?.replicas ?? 0, elapsedMs);
-    const view = { autoscaler, scale, history, settings: settings.autoscaling, elapsedMs, nowMs: clock.nowMs() };
+    const times = (): { elapsedMs: number; nowMs: number } => ({ elapsedMs: elapsedMs(clock), nowMs: clock.nowMs() });
+    const history = this.#histories.get(key) ?? newHistory(scale.spec?.replicas ?? 0, elapsedMs(clock));
+    const view = { autoscaler, scale, history, settings: settings.autoscaling, ...times() };
     const nothing = { ...view, pods: [], metrics: new Map() };
     if (!needsMetrics(autoscaler, scale)) return nothing;
     const selector = scale.status?.selector ?? '';
@@ -107,7 +107,7 @@ class Autoscalers {
     const selectorProblem = this.#selectors.conflictOf(key, selector, selected);
     if (selectorProblem !== undefined) return { ...nothing, selectorProblem };
     const metrics = await this.#metrics.fetch(autoscaler.spec?.metrics ?? [], { namespace, selector });
-    return { ...view, pods: selected, metrics, elapsedMs: clock.monotonicMs(), nowMs: clock.nowMs() };
+    return { ...view, pods: selected, metrics, ...times() };
   }
 
   async #reportNoScale(autoscaler: HorizontalPodAutoscaler, why: string): Promise<void> {
