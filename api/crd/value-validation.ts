@@ -247,7 +247,7 @@ function checkField(
   return old === undefined ? checked(value, schema, at) : ratcheted(value, schema, at);
 }
 
-/** Turns off ratcheting, with which an unchanged field matches every schema, even one that it must not match. */
+/** Turns off ratcheting for `not` and `oneOf`, where ignoring an unchanged field's errors would be a false match. */
 const withoutOld = (place: Place): Place => ({ ...place, old: undefined });
 
 function checkJunctors(value: unknown, schema: SchemaProps, place: Place, findings: Findings): void {

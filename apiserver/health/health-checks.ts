@@ -5,7 +5,7 @@ import type { Storages } from '../objects/storages.ts';
 
 /**
  * How long the health check relies on a successful quorum read. A long time is safe, because each check still tests
- * that the connected store member has a leader, and lets this server read.
+ * that the connected store member has a leader and serves a local read.
  */
 const resultValidMs = 30_000;
 

@@ -30,6 +30,7 @@ function addressOf(object: KubeObject): string | undefined {
 
 /**
  * Answers a query for `db-0.db.shop.svc` or `db.shop` with the IP of the pod `db-0` or the Service `db`.
+ * Only the first label of the name counts.
  */
 export function dnsAnswer(query: Buffer, objects: readonly KubeObject[]): Buffer {
   const { id, questions = [] } = decode(query);

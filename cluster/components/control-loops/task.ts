@@ -37,8 +37,8 @@ export interface CloudTask {
 }
 
 /**
- * Messages to the thread. `stop` ends its control loop and the thread. `clock` says that a test has shifted the
- * process' clock. `metrics` asks for a ThreadMetrics reply. `advanceMs` advances the wall clock.
+ * Messages to the thread. `stop` ends its control loop and the thread. `metrics` asks for a ThreadMetrics reply.
+ * `clock` makes it reread its wall clock's offset, which a chaos test has changed. `advanceMs` is `clock.advance()`.
  */
 export type ThreadMessage = 'stop' | 'clock' | 'metrics' | { readonly advanceMs: number };
 

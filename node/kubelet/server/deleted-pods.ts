@@ -14,7 +14,7 @@ async function write(response: ServerResponse, text: Buffer, signal: AbortSignal
 
 /**
  * GET /deletedPods: the deleted pods whose logs are still on this node.
- * GET /deletedPods/UID/CONTAINER: the log of one of their containers, with the options of /containerLogs.
+ * GET /deletedPods/UID/CONTAINER: the logs of a container's runs. The limits of /containerLogs apply to each run.
  */
 export async function deletedPods({ options, response, parts, query }: KubeletRequest): Promise<void> {
   const { deletedLogs, clock } = options;
