@@ -53,7 +53,7 @@ async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T>
 function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
   if (keepsOwnership) return;
   process.stderr.write(
-    'All files in images will belong to root, because you have no subordinate user ids. To change that, install uidmap and add yourself to /etc/subuid and /etc/subgid\n',
+    'All files in images will belong to root, because you have no subordinate user ids. To change that, install uidmap, add yourself to /etc/subuid and /etc/subgid, and load or pull the images again\n',
   );
 }
 
@@ -128,7 +128,7 @@ export async function list(output: string | undefined): Promise<void> {
     const all = await store.list();
     for (const image of await store.damaged()) {
       warn(
-        `the image ${nameOf(image)} is damaged: ${image.path} is missing, incomplete or changed. Load or pull the image again`,
+        `the image ${nameOf(image)} is damaged: ${image.path} is missing, incomplete or changed, or was unpacked without subordinate ids. Load or pull the image again`,
       );
     }
     return all;

@@ -102,3 +102,24 @@ void t.test('a node whose store was deleted names the cause and the cure', async
   await rm(store.folder, { recursive: true });
   await t.rejects(store.list(), { message: /store was deleted or became read-only. Run `kuorum down`/ });
 });
+
+const needsRoot = { skip: process.getuid?.() !== 0 && 'needs root' };
+
+void t.test('a load restores the owners of files once the user has subordinate ids', needsRoot, async (t) => {
+  const root = await memoryFolder(t);
+  const owned = makeImage([[{ path: 'data', content: 'x', uid: 999 }], [hardLinkTo('link', 'data')]]);
+  await writeLayout(join(root, 'app'), [pointerTo(owned, named('app'))], [owned]);
+  const without = await ImageStore.open(join(root, 'store'), { layerRules: { keepsOwnership: false } });
+  const { id, layers } = (await without.load(join(root, 'app')))[0]!;
+  const images = await without.list();
+  t.strictSame(await without.damaged(), []);
+  const store = await ImageStore.open(without.folder);
+  t.strictSame(await store.list(), images, 'the image stays usable');
+  t.strictSame(
+    (await store.damaged()).map((each) => each.id),
+    [id],
+  );
+  await store.load(join(root, 'app'));
+  for (const file of [join(layers[0]!, 'data'), join(layers[2]!, 'link')]) t.equal((await stat(file)).uid, 999);
+  t.strictSame([await store.damaged(), await without.damaged()], [[], []]);
+});

@@ -81,6 +81,7 @@ export class LayerEntries {
   readonly #opaque = new Set<string>();
   #unpackedBytes = 0;
   #entries = 0;
+  #hasLostOwners = false;
 
   constructor(rules: LayerRules) {
     this.#rules = rules;
@@ -89,6 +90,11 @@ export class LayerEntries {
   /** The estimated disk space of the unpacked layer. */
   get unpackedBytes(): number {
     return this.#unpackedBytes;
+  }
+
+  /** True if the rules drop an entry's owner, group or file capabilities. */
+  get hasLostOwners(): boolean {
+    return this.#hasLostOwners;
   }
 
   /** The parent folders that the layer's archive implies but has no entry for. */
@@ -121,6 +127,8 @@ export class LayerEntries {
 
   #header(header: TarHeader): void {
     this.#count(header.path, header.size);
+    if (!this.#rules.keepsOwnership)
+      this.#hasLostOwners ||= header.uid !== 0 || header.gid !== 0 || header.attributes.has('security.capability');
     this.#keepsContent = this.#entry(header, this.#out);
   }
 

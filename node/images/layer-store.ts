@@ -48,6 +48,8 @@ interface LayerFacts {
   readonly hasFiles?: boolean;
   /** the mode of `files`, which shows whether `chmod -R` has run over the layer. Earlier releases do not write it */
   readonly mode?: number;
+  /** true if files lost their owners, because the user had no subordinate ids. Earlier releases do not write it */
+  readonly hasLostOwners?: boolean;
 }
 
 /** A folder that this user may not read counts as filled. */
@@ -117,6 +119,8 @@ export class LayerStore {
     const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
     if (state === 'missing' || (state === 'empty' && hadFiles)) return files;
     if (await this.#isChanged(diffId, facts)) return files;
+    // `stackOf` still accepts such a layer, because containers that run as root work on it
+    if (facts.hasLostOwners === true && this.#rules.keepsOwnership) return files;
     return undeclared === undefined ? undeclaredFileOf(files) : undefined;
   }
 
@@ -157,7 +161,10 @@ export class LayerStore {
       const below = links && (await this.stackOf(diffIds.slice(0, i)));
       if (links === undefined || below === undefined) continue;
       const lower = [...below.keys()].map((each) => this.filesOf(each));
-      await this.#ensure(id, (files) => copyOriginals(links, lower, files, this.#rules));
+      await this.#ensure(id, async (files) => ({
+        ...(await copyOriginals(links, lower, files, this.#rules)),
+        hasLostOwners: !this.#rules.keepsOwnership,
+      }));
     }
   }
 
@@ -217,10 +224,11 @@ export class LayerStore {
       await mkdir(files, { recursive: true });
       // set the mode regardless of the umask. If the layer's archive has an entry for `/`, that overrides this mode
       await chmod(files, 0o755);
-      const { sizeBytes, lowerLinks, undeclared } = await fill(files);
+      const { sizeBytes, lowerLinks, undeclared, hasLostOwners } = await fill(files);
       const hasFiles = (await stateOf(files)) === 'filled';
       const { mode } = await stat(files);
-      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks, hasFiles, mode }));
+      const facts: LayerFacts = { sizeBytes, lowerLinks, hasFiles, mode, hasLostOwners };
+      await writeFile(join(temporary, 'layer.json'), JSON.stringify(facts));
       await saveUndeclared(files, undeclared);
       // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
       await run('sync', ['-f', files]);

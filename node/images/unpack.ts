@@ -64,6 +64,7 @@ export interface UnpackedLayer {
   /** the parent folders that paths in the archive imply, but that have no entry of their own */
   readonly undeclared: readonly string[];
   readonly lowerLinks: readonly LowerLink[];
+  readonly hasLostOwners: boolean;
 }
 
 /**
@@ -94,6 +95,6 @@ export async function unpackLayer(source: Readable, folder: string, rules: Layer
   }
   const failure = await tar.failure;
   if (failure !== undefined) throw failure;
-  const { unpackedBytes: sizeBytes, undeclared, lowerLinks } = entries;
-  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes, undeclared, lowerLinks };
+  const { unpackedBytes: sizeBytes, undeclared, lowerLinks, hasLostOwners } = entries;
+  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes, undeclared, lowerLinks, hasLostOwners };
 }

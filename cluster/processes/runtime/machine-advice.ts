@@ -164,10 +164,11 @@ function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): MissingF
 function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (hasUsers) return [];
   const what = 'all containers run as root, so images that switch users fail, because';
+  const then = 'Then restart the cluster, and load or pull its images again';
   if (!machine.has('newuidmap'))
-    return [{ what: `${what} newuidmap is not installed`, next: install(['uidmap'], machine) }];
+    return [{ what: `${what} newuidmap is not installed`, next: `${install(['uidmap'], machine)}. ${then}` }];
   const range = '1000000-1065535';
-  const next = `Run \`sudo usermod --add-subuids ${range} --add-subgids ${range} $USER\`, with a range that no other user has`;
+  const next = `Run \`sudo usermod --add-subuids ${range} --add-subgids ${range} $USER\`, with a range that no other user has. ${then}`;
   return [{ what: `${what} this user has no ids in /etc/subuid and /etc/subgid`, next }];
 }
 

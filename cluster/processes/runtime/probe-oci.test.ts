@@ -107,7 +107,10 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     { trial: unlimited, isRoot: true, files: [v2, '/sys/fs/cgroup/cgroup.type'] },
     /has processes/,
   ],
-  'Ubuntu without uidmap': [{ without: ['newuidmap'], trial: { hasUsers: false } }, /install uidmap`$/],
+  'Ubuntu without uidmap': [
+    { without: ['newuidmap'], trial: { hasUsers: false } },
+    /install uidmap`. Then .* images again$/,
+  ],
   'a kernel that refuses nft': [
     { trial: { refusedRules: [nftRefuses] } },
     /^NetworkPolicies .*no fib.*install iptables`$/,
