@@ -129,6 +129,7 @@ for (const [kind, damage] of Object.entries(damages)) {
       await once(child, 'spawn');
       noteStart(layout, 'replica-1', child.pid, 0);
       damage(join(layout.runDir, 'replica-1.json'));
+      if (kind === 'missing') fs.rmSync(layout.logDir, { recursive: true });
       return { layout, pid: child.pid };
     };
     const { layout, pid } = await start(`own-${kind}`);

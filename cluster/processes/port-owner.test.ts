@@ -19,9 +19,15 @@ void t.test('portOwner names the process that listens, and the cluster that it b
   });
   await eventually('it listens', () => readFileSync(log, 'utf8') !== '');
   const isLinux = process.platform === 'linux';
-  t.match(portOwner(Number(readFileSync(log, 'utf8'))), {
+  const port = Number(readFileSync(log, 'utf8'));
+  t.match(portOwner(port), {
     pid: child.pid,
     ...(isLinux && { command: 'kuorum replica-1', cluster: dir }),
   });
   t.equal(portOwner(1), undefined);
+  rmSync(log);
+  t.equal(portOwner(port)?.cluster, isLinux ? dir : undefined, 'its log is deleted');
+  rmSync(dir, { recursive: true });
+  mkdirSync(dir);
+  t.equal(portOwner(port)?.cluster, undefined, 'another cluster has taken its path');
 });

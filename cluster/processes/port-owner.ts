@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { readFileSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { isSameFile } from '../../base/files/same-file.ts';
 
 export interface PortOwner {
@@ -44,10 +44,15 @@ const holds = (pid: string, socket: string): boolean => {
 /** Derives a component's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
 function clusterOf(pid: number): string | undefined {
   try {
-    const log = readlinkSync(`/proc/${pid}/fd/1`);
-    const cluster = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?$/.exec(log)?.[1];
+    const stdout = `/proc/${pid}/fd/1`;
+    const log = readlinkSync(stdout);
+    const [, cluster, deleted] = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?( \(deleted\))?$/.exec(log) ?? [];
+    if (cluster === undefined) return undefined;
     // in a container, the same path may be another cluster's
-    return cluster !== undefined && isSameFile(log, `/proc/${pid}/fd/1`) ? cluster : undefined;
+    if (deleted === undefined) return isSameFile(log, stdout) ? cluster : undefined;
+    // a folder that is newer than the log belongs to a later cluster
+    const isLater = statSync(cluster).birthtimeMs > statSync(stdout).birthtimeMs;
+    return !isLater && isSameFile(cluster, `/proc/${pid}/root${cluster}`) ? cluster : undefined;
   } catch {
     return undefined;
   }

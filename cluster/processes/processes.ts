@@ -69,9 +69,9 @@ export const logFileOf = (layout: Layout, component: string): string => join(lay
 const searches = new Map<string, ReadonlyMap<string, RunFile>>();
 
 /** Finds the process of a component whose run file is missing or damaged. */
-function searchRun({ dataDir, logDir }: Layout, component: string): RunFile | undefined {
+function searchRun({ dataDir, logDir, pkiDir }: Layout, component: string): RunFile | undefined {
   if (!searches.has(dataDir)) {
-    const pids = hasProc && existsSync(logDir) ? [...componentPids(dataDir)] : [];
+    const pids = hasProc && [logDir, pkiDir].some(existsSync) ? [...componentPids(dataDir)] : [];
     searches.set(dataDir, new Map(pids.map(([name, pid]) => [name, { pid, started: processStartOf(pid) ?? '' }])));
   }
   const run = searches.get(dataDir)?.get(component);
