@@ -116,7 +116,10 @@ void t.test('list, remove and prune print image names, and prune keeps the image
     await printedBy(list(undefined)),
     /^NAME +ID +SIZE +IN USE\nidle:1 .* no\nkuorum.dev\/hello:latest .* no\nold:1 .* no\nused:1 .* yes\n$/,
   );
-  t.equal(await printedBy(remove(['old:1'])), 'Removed old:1\n');
+  t.equal(
+    await printedBy(remove(['kuorum.dev/hello', 'old:1'])),
+    'Kept kuorum.dev/hello:latest, because it is built in\nRemoved old:1\n',
+  );
   await t.rejects(remove(['old:1']), { message: /^no image old:1/ });
   t.match(await printedBy(prune({})), 'Removed 0 images');
   t.match(await printedBy(prune({ all: true })), /^Removed idle:1\nRemoved 1 image, which frees \d/);

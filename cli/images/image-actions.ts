@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { findingText } from '../../base/system/finding.ts';
+import { helloName } from '../../node/images/hello/hello-image.ts';
 import { ImageError } from '../../node/images/image-error.ts';
 import type { NamedImage } from '../../node/images/image-records.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
@@ -157,6 +158,10 @@ export async function remove(references: readonly string[]): Promise<void> {
     for (const [i, image] of images.entries()) {
       if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);
       if (images.findIndex((other) => other?.id === image.id) < i) continue;
+      if (image.names.includes(helloName)) {
+        print(`Kept ${helloName}, because it is built in`);
+        continue;
+      }
       await store.remove(image.id);
       await stopSharing([image]);
       print(`Removed ${nameOf(image)}`);
