@@ -1,6 +1,6 @@
 import { constants } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { access, stat, writeFile } from 'node:fs/promises';
+import { access, realpath, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../../api/types/core-v1.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
@@ -88,7 +88,10 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
       `The node cannot create ${path} on this machine, and uses the substitute ${onMachine(located)}. To use ${path}, create it, copy the substitute's files there, and ${writableAdvice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
-    place.note(`${path} is read-only for this node. To let pods write there, ${writableAdvice}`);
+    // name a link's target, because listing a link inside a writable folder has no effect
+    const target = await realpath(path);
+    const subject = target === resolve(path) ? path : `${target}, the target of ${path},`;
+    place.note(`${subject} is read-only for this node. To let pods write there, ${writableAdvice}`);
   }
   return located;
 }
