@@ -19,6 +19,8 @@ export interface ProblemList {
   readonly isReady: boolean;
   /** the only namespace whose pods the user may see; undefined: all */
   readonly onlyNamespace?: string;
+  /** why the pods cannot be checked; `problems` may then be incomplete or out of date */
+  readonly unchecked?: string;
 }
 
 /**

@@ -7,6 +7,8 @@ import type { Subscription } from './live.ts';
 import { isLive } from './outage.ts';
 
 const retryMs = 2000;
+/** The request itself is wrong. Other failures may end: a permission can be granted, and a CRD can come back. */
+const lastingCodes = new Set([400, 405, 406, 422]);
 
 export interface Live<T extends TopicName> {
   /** the latest value; undefined before the first */
@@ -45,7 +47,7 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   }, [topic, id, attempts.value]);
   useSignalEffect(() => {
     const code = failure.value?.code;
-    if (code === undefined || (code >= 400 && code < 500) || !isLive.value) return undefined;
+    if (code === undefined || lastingCodes.has(code) || !isLive.value) return undefined;
     const timer = setTimeout(() => attempts.value++, retryMs);
     return () => clearTimeout(timer);
   });

@@ -36,6 +36,13 @@ function replicaWatch(source: ReplicaSource | undefined): () => ReplicasView | u
   };
 }
 
+function whyUnchecked(feed: FeedState, namespace: string): string | undefined {
+  const isOutside = feed.inNamespace.has('pods') && namespace !== '' && namespace !== feed.namespace;
+  return isOutside
+    ? `You may not list the pods of all namespaces, so the dashboard checks only your context's namespace, ${feed.namespace}.`
+    : feed.podsRefusal;
+}
+
 /** Sends the list of problems, and again when it changes. */
 export function showProblems(
   record: ClusterRecord,
@@ -57,6 +64,7 @@ export function showProblems(
         objects,
         pods: feed.pods,
         isReady: feed.isReady,
+        unchecked: whyUnchecked(feed, namespace),
         ...(feed.inNamespace.has('pods') && { onlyNamespace: feed.namespace }),
       };
     },

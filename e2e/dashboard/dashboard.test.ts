@@ -16,6 +16,7 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
   const [server, browser] = await Promise.all([startTestServer(), startBrowser(t)]);
   t.teardown(() => server.stop());
   const { admin } = server;
+  const client = await server.kubeClient();
   await createNamespace(admin, 'shop');
   await createWorkload(admin, { namespace: 'shop', name: 'cart', image: 'cart:1', pods: [running] });
   const broken = waitingFor('ImagePullBackOff', `${markup}: not found`);
@@ -56,6 +57,24 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await page.evaluate("location.hash = '#/object/componentstatuses/-/scheduler'");
     await page.getByRole('heading', { name: 'scheduler' }).waitFor();
     t.notMatch(await page.locator('header.title').innerText(), /NaN|\bold|Edit|Delete/);
+  });
+
+  await t.test('the dashboard says that it may not check the pods, and notices a new permission', async (t) => {
+    const limited = await openDashboard(t, await server.kubeconfig('CN=ann'));
+    const { page } = await openPage(browser, limited.newLink());
+    await page.getByText('pods is forbidden').waitFor();
+    t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are well/);
+    await page.evaluate("location.hash = '#/list/pods?in=shop'");
+    await page.getByText('pods cannot be shown').waitFor();
+    await client.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
+      metadata: { name: 'ann' },
+      roleRef: { kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ kind: 'User', name: 'ann' }],
+    });
+    await page.getByRole('link', { name: /^cart-/ }).waitFor();
+    await page.getByRole('link', { name: 'What is wrong' }).click();
+    await page.getByRole('button', { name: /web cannot start/ }).waitFor();
+    await page.getByText(/cannot be checked|may only see/).waitFor({ state: 'detached' });
   });
 
   await t.test('the dashboard refuses other sites, other host names and links that were used before', async (t) => {

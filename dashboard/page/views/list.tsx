@@ -200,7 +200,7 @@ export function ListView({ kind }: { kind: string }) {
   const { from, count } = view;
   const request = { kind, namespace: inNamespace, at: moment.value, filter, sortBy, isDescending, from, count };
   const { value, failure } = useTopic('table', request, kind);
-  const table = value.value;
+  const table = failure.value === undefined ? value.value : undefined;
   useEffect(() => {
     scroller.current?.scrollTo(0, 0);
   }, [kind, filter, inNamespace, sortBy, isDescending]);

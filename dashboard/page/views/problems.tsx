@@ -7,7 +7,8 @@ import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
 
 /** Returns the text beside the title. It reports no object as healthy before the proxy has checked it. */
-const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string => {
+const summary = ({ problems: all, isReady, pods, objects, unchecked }: ProblemList): string => {
+  if (unchecked !== undefined) return 'The pods cannot be checked';
   const problems = all.filter(isFault);
   if (isReady && problems.length === 0) {
     return objects === 1 ? 'The only object is well' : `All ${countText(objects)} objects are well`;
@@ -22,7 +23,8 @@ const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string
 /** The first page: each problem is a sentence, and a click shows its cause. */
 export function ProblemsView() {
   const list = problems.value;
-  const isHealthy = isLive.value && list?.isReady === true && !list.problems.some(isFault);
+  const isHealthy =
+    isLive.value && list?.isReady === true && list.unchecked === undefined && !list.problems.some(isFault);
   const notes = list?.problems.filter((problem) => !isFault(problem)) ?? [];
   return (
     <section class="problems">
@@ -32,7 +34,8 @@ export function ProblemsView() {
           {isLive.value ? list && summary(list) : 'The cluster is unavailable'}
         </p>
       </header>
-      {list?.onlyNamespace !== undefined && (
+      {list?.unchecked !== undefined && <p class="quiet edge">{list.unchecked}</p>}
+      {list?.onlyNamespace !== undefined && list.unchecked === undefined && (
         <p class="quiet edge">You may only see the pods of the namespace {list.onlyNamespace}.</p>
       )}
       {list && <ProblemEntries problems={list.problems.filter(isFault)} />}

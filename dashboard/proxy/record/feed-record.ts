@@ -1,6 +1,6 @@
 import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { isForbidden } from '../../../client/api-errors.ts';
+import { isForbidden, messageOf } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeList } from '../../../client/types.ts';
@@ -28,6 +28,8 @@ const discoveryPauseMs = 1500;
 const sliceObjects = 25;
 /** The retry delay if the server fails to answer. */
 const retryMs = 5000;
+/** The retry delay for refused kinds. It is long, because most users never get access to some kinds. */
+const refusedRetryMs = 60_000;
 /**
  * The longest wait for a kind's first list, so that an extension API server that hangs does not keep the page waiting.
  */
@@ -112,6 +114,8 @@ export interface FeedState {
   readonly hasPast: boolean;
   /** the number of pods; 0 until the first page of pods has arrived */
   readonly pods: number;
+  /** the server's message, if it refuses to list or watch pods */
+  readonly podsRefusal: string | undefined;
 }
 
 /**
@@ -140,8 +144,8 @@ export class RecordFeed implements FeedState {
   readonly #pause: () => Promise<void>;
   readonly #definitionsChanged = new WakeSignal();
   readonly #feeds = new Map<string, KindFeed>();
-  /** kinds that the user may not see at all, or that the server does not list */
-  readonly #refused = new Set<string>();
+  /** kinds that the user may not see at all, or that the server does not list, each with the server's message */
+  readonly #refused = new Map<string, string>();
   #isReady = false;
   #hasPast = false;
 
@@ -161,6 +165,9 @@ export class RecordFeed implements FeedState {
   }
   get pods(): number {
     return this.#feeds.get('pods')?.total ?? 0;
+  }
+  get podsRefusal(): string | undefined {
+    return this.#refused.get('pods');
   }
 
   readonly knows: HasAllObjects = (kind, namespace) =>
@@ -186,7 +193,7 @@ export class RecordFeed implements FeedState {
       if (!this.#hasPast && kinds.length > 0) await this.#readPast(kinds, signal);
       const ids = new Set(kinds.map(({ id }) => id));
       if (ids.size > 0) for (const [id, controller] of this.#running) if (!ids.has(id)) controller.abort();
-      await this.#definitionsChanged.wait(ids.size === 0 ? discoveryPauseMs : undefined);
+      await this.#definitionsChanged.wait(ids.size === 0 ? discoveryPauseMs : refusedRetryMs);
       await sleep(discoveryPauseMs, systemClock, signal).catch(() => {});
     }
   }
@@ -221,8 +228,9 @@ export class RecordFeed implements FeedState {
         .catch((error: unknown) => {
           const isLasting =
             error instanceof ApiError && error.code >= 400 && error.code < 500 && ![401, 429].includes(error.code);
-          if (isLasting) this.#refused.add(kind.id);
-          else systemClock.after(retryMs, () => this.#definitionsChanged.ring());
+          if (isLasting) this.#refused.set(kind.id, messageOf(error));
+          // the page can check nothing without pods, so retry them soon in any case
+          if (!isLasting || kind.id === 'pods') systemClock.after(retryMs, () => this.#definitionsChanged.ring());
         })
         .finally(() => {
           this.#running.delete(kind.id);
@@ -234,12 +242,14 @@ export class RecordFeed implements FeedState {
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
     const feed = new KindFeed(kind, this.#record, this.#pause);
     this.#feeds.set(kind.id, feed);
+    this.inNamespace.delete(kind.id);
     const follower: Follower<AnyObject> = {
       begin: () => feed.begin(),
       page: (body) => feed.page(body),
       complete: () => {
         if (feed.isListed && definitions.has(kind.id)) this.#definitionsChanged.ring();
         feed.complete();
+        this.#refused.delete(kind.id);
         isListed();
       },
       event: async (type, object) => {
