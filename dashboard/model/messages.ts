@@ -48,6 +48,8 @@ export interface Outage {
   readonly since: string;
   /** true if the server has a certificate that the dashboard's kubeconfig does not trust, so waiting does not help */
   readonly isReplaced: boolean;
+  /** true if the server answers, but refuses the user's credentials */
+  readonly isUnauthorized: boolean;
 }
 
 /** The page's request types. `input` opens an exchange, and the proxy responds with one or more `value`s. */

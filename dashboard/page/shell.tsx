@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
-import type { Welcome } from '../model/messages.ts';
+import type { Outage, Welcome } from '../model/messages.ts';
 import { clockText } from './clock-text.ts';
 import { groups, kindNamed, kinds, namespaces, plural } from './kinds.ts';
 import { later } from './later.tsx';
@@ -80,6 +80,11 @@ function NamespaceChoice() {
   );
 }
 
+const outageText = ({ since, isUnauthorized }: Outage): string =>
+  isUnauthorized
+    ? 'The cluster refuses your credentials, so you see its last known state. Renew them, and run `kuorum dashboard` again.'
+    : `The cluster has been unavailable since ${clockText(since)}. You see its last known state.`;
+
 const Past = () => (
   <p class="past" role="status">
     You see the cluster as it was at {clockText(moment.value)}. <a href={href(['changes'], { at: '' })}>What changed</a>
@@ -157,7 +162,7 @@ export function Shell({ children }: { children: ComponentChildren }) {
       )}
       {connection.value !== 'lost' && outage.value !== null && (
         <p class="lost" role="alert">
-          The cluster has been unavailable since {clockText(outage.value.since)}. You see its last known state.
+          {outageText(outage.value)}
         </p>
       )}
       {isSearching.value && <SearchDialog />}

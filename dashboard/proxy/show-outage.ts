@@ -2,6 +2,7 @@ import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import { isForbidden, isNotFound } from '../../client/api-errors.ts';
+import { ApiError } from '../../client/types.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 
@@ -19,14 +20,18 @@ export const showOutage =
   ({ client }: ApiAccess): Handler<'outage'> =>
   async (_input, { signal, send }) => {
     let since: string | undefined;
+    let isReplaced = false;
     while (!signal.aborted) {
       const failure = await client.request('GET', '/readyz', undefined, timeoutSignal(answerMsMax), '*/*').then(
         () => undefined,
         // a server that hides this path from the user still answers
-        (error: unknown) => (isForbidden(error) || isNotFound(error) ? undefined : messageOf(error)),
+        (error: unknown) => (isForbidden(error) || isNotFound(error) ? undefined : error),
       );
       since = failure === undefined ? undefined : (since ?? rfc3339(systemClock.nowMs()));
-      await send(since === undefined ? null : { since, isReplaced: untrusted.test(failure ?? '') });
+      // a replaced cluster stays replaced while its successor is stopped
+      isReplaced = failure !== undefined && (isReplaced || untrusted.test(messageOf(failure)));
+      const isUnauthorized = failure instanceof ApiError && failure.code === 401;
+      await send(since === undefined ? null : { since, isReplaced, isUnauthorized });
       await sleep(periodMs, systemClock, signal).catch(() => {});
     }
   };
