@@ -17,3 +17,13 @@ void t.test('TableList replaces the ages that the server printed with times', as
     t.strictSame([...list.rows.values()][0]?.cells, [cell], name);
   }
 });
+
+void t.test('TableList takes the columns of a relist', async (t) => {
+  const list = new TableList(() => {});
+  for (const name of ['Mark', 'Result']) {
+    list.begin();
+    list.page({ columnDefinitions: [{ name, type: 'string' }], rows: [] });
+    list.complete();
+    t.equal(list.columns[0]?.name, name);
+  }
+});

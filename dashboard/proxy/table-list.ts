@@ -98,6 +98,8 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   page(body: ApiTable): boolean {
+    // a relist may have other columns, if the CRD has changed
+    if (body.columnDefinitions?.length) this.#columns = [];
     this.#add(this.#next, body);
     this.#isCut = this.#next.size >= rowsMax;
     this.#changed();
