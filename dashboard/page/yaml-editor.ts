@@ -31,14 +31,19 @@ const theme = EditorView.theme({
 });
 
 /** Puts an editor for YAML into `parent`. Tab indents. Escape followed by Tab moves the focus out of the editor. */
-export const yamlEditor = (parent: HTMLElement, text: string, label: string, onChange: () => void): EditorView =>
+export const yamlEditor = (
+  parent: HTMLElement,
+  text: string,
+  label: string,
+  onChange: (text: string) => void,
+): EditorView =>
   new EditorView({
     parent,
     doc: text,
     extensions: [
       EditorView.cspNonce.of(styleNonce()),
       EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false' }),
-      EditorView.updateListener.of(({ docChanged }) => docChanged && onChange()),
+      EditorView.updateListener.of(({ docChanged, state }) => docChanged && onChange(state.doc.toString())),
       lineNumbers(),
       highlightActiveLine(),
       highlightSelectionMatches(),

@@ -53,6 +53,25 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
   });
 
+  await t.test('an edit survives a look at another tab, and the deletion of its object', async (t) => {
+    const path = '/api/v1/namespaces/shop/configmaps';
+    const create = () => client.request('POST', path, { metadata: { name: 'notes' } });
+    await create();
+    await page.evaluate("location.hash = '#/object/configmaps/shop/notes?tab=edit'");
+    const editor = page.getByRole('textbox', { name: /^YAML of/ });
+    await editor.pressSequentially('# mine');
+    await page.getByRole('tab', { name: 'Overview' }).click();
+    await page.getByRole('button', { name: 'Edit' }).click();
+    t.match(await editor.innerText(), /# mine/);
+    await client.request('DELETE', `${path}/notes`);
+    await page.getByText('notes does not exist').waitFor();
+    t.match(await editor.innerText(), /# mine/);
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    await create();
+    await page.getByRole('button', { name: 'Edit' }).click();
+    t.notMatch(await editor.innerText(), /# mine/);
+  });
+
   await t.test('the dashboard shows no age and no actions for a kind that has neither', async (t) => {
     await page.evaluate("location.hash = '#/object/componentstatuses/-/scheduler'");
     await page.getByRole('heading', { name: 'scheduler' }).waitFor();

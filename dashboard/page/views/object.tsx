@@ -181,17 +181,22 @@ export function ObjectView({ kind, namespace, name }: { kind: string; namespace:
   const request = { kind, namespace, name, at: moment.value, reveals };
   const { value, failure } = useTopic('object', request, JSON.stringify(request));
   const view = value.value;
-  if (failure.value !== undefined) return <Notice title={`${name} cannot be shown`} text={failure.value.message} />;
+  const tab = route.value.query['tab'] ?? '';
+  const editId = `${kind}/${namespace}/${name}`;
+  const notice = (title: string, text: string) => (
+    <>
+      <Notice title={title} text={text} />
+      {tab === 'edit' && <EditView id={editId} />}
+    </>
+  );
+  if (failure.value !== undefined) return notice(`${name} cannot be shown`, failure.value.message);
   if (view === undefined) return null;
   if (view.link === undefined) {
-    return (
-      <Notice
-        title={`${name} does not exist${moment.value === '' ? '' : ' at this moment'}`}
-        text="It may have been deleted. What changed lists it for an hour."
-      />
+    return notice(
+      `${name} does not exist${moment.value === '' ? '' : ' at this moment'}`,
+      'It may have been deleted. What changed lists it for an hour.',
     );
   }
-  const tab = route.value.query['tab'] ?? '';
   const tabs = tabsOf(view);
   return (
     <article class="object">
@@ -219,7 +224,7 @@ export function ObjectView({ kind, namespace, name }: { kind: string; namespace:
         ))}
       </div>
       {tab === '' && <Overview view={view} />}
-      {tab === 'edit' && <EditView view={view} />}
+      {tab === 'edit' && <EditView id={editId} view={view} />}
       {tab === 'rollout' && <RolloutView kind={kind} namespace={namespace} name={name} />}
       {tab === 'terminal' && <TerminalView namespace={namespace} pod={name} containers={view.containers} />}
       {tab === 'changes' && <ChangesView uid={view.link.uid} />}
