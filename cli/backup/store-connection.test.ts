@@ -4,7 +4,7 @@ import t from 'tap';
 import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
 import { saveTable } from '../../cluster/state/config/machine-table.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
-import { storeAddress } from './store-connection.ts';
+import { checkAddress, storeAddress } from './store-connection.ts';
 
 void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', async (t) => {
   const cacert = join(t.testdir({ 'ca.crt': Buffer.from('\uFEFFa\r\nb\r\n', 'utf16le') }), 'ca.crt');
@@ -35,4 +35,17 @@ void t.test('the latest address has renewed certificates', async (t) => {
   t.equal(address.latest?.().tls.ca, 'old');
   writeFileSync(cacert, 'new');
   t.equal(address.latest?.().tls.ca, 'new');
+});
+
+void t.test('checkAddress warns only if ETCDCTL_ENDPOINTS names another store than the default', async (t) => {
+  const address = { endpoints: ['http://h:1'], tls: {} };
+  t.match(checkAddress(address, {}, { ETCDCTL_ENDPOINTS: 'h:2' }), /^ETCDCTL_ENDPOINTS has no effect/);
+  t.equal(checkAddress(address, {}, { ETCDCTL_ENDPOINTS: 'h:2,h:1' }), undefined);
+  t.equal(checkAddress(address, { endpoints: 'h:1' }, { ETCDCTL_ENDPOINTS: 'h:2' }), undefined);
+  t.equal(checkAddress(address, {}, {}), undefined);
+});
+
+void t.test('checkAddress names the files that are no pair', async (t) => {
+  const address = { endpoints: ['h:1'], tls: { cert: 'x', key: 'y' } };
+  t.throws(() => checkAddress(address, { cert: 'a', key: 'b' }, {}), { message: /^--cert a and --key b must be/ });
 });

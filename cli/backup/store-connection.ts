@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/abort.ts';
+import { certificateOf } from '../../base/crypto/key-pair.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
@@ -93,6 +94,23 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   const layout = findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
   return localAddress(layout, given, user);
+}
+
+/** Throws if `--cert` and `--key` are no pair. Returns a warning if etcdctl would call another store. */
+export function checkAddress(
+  { endpoints, tls }: StoreAddress,
+  options: StoreOptions,
+  environment: NodeJS.ProcessEnv,
+): string | undefined {
+  const { cert = '', key = '' } = tls;
+  if (options.cert !== undefined && certificateOf({ cert, key }) === undefined)
+    throw new UserError(
+      `--cert ${options.cert} and --key ${options.key} must be a certificate and its own key, in PEM format`,
+    );
+  const ignored = environment['ETCDCTL_ENDPOINTS'];
+  if (!ignored || options.endpoints !== undefined) return undefined;
+  if (ignored.split(',').some((endpoint) => endpoints.includes(urlOf(endpoint, tls)))) return undefined;
+  return `ETCDCTL_ENDPOINTS has no effect: this command calls ${endpoints[0]}. For another store, use --endpoints`;
 }
 
 /** Adds a scheme to an endpoint such as `h:1`. With certificates, it also turns `unix:` into `unixs:`. */

@@ -32,8 +32,11 @@ const withStore = (command: Command): Command =>
     .option('-f, --file <cluster.yaml>', 'configuration file of the local cluster (default: ./cluster.yaml)');
 
 async function addressOf(options: StoreOptions): Promise<StoreAddress> {
-  const { storeAddress } = await import('../backup/store-connection.ts');
-  return storeAddress(options, options.endpoints === undefined ? dataDirOf(options) : '');
+  const { checkAddress, storeAddress } = await import('../backup/store-connection.ts');
+  const address = storeAddress(options, options.endpoints === undefined ? dataDirOf(options) : '');
+  const warning = checkAddress(address, options, process.env);
+  if (warning !== undefined) process.stderr.write(`kuorum: ${warning}\n`);
+  return address;
 }
 
 function untilSignal(): AbortSignal {
