@@ -3,11 +3,12 @@ import t from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { pods } from '../../client/resources.ts';
 import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
-import { kuorum } from '../../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; the command may first rebuild its bundle
 
-void t.test('kuorum logs exits with 1 if a log cannot be read', async (t) => {
+void t.test('kuorum logs exits with 1 if a log cannot be read, and -f says if it waits for a pod', async (t) => {
   const api = new FakeApiServer([pods]);
   api.intercept = (_, path) => (path.endsWith('/log') ? new FakeStatus(403, 'Forbidden', 'forbidden') : undefined);
   const server = await api.listen();
@@ -24,7 +25,14 @@ void t.test('kuorum logs exits with 1 if a log cannot be read', async (t) => {
     contexts: [{ name: 'a', context: { cluster: 'a' } }],
     'current-context': 'a',
   });
-  const { code, stderr } = await kuorum(['logs', 'web', '--kubeconfig', join(t.testdir({ config }), 'config')]);
+  const access = ['--kubeconfig', join(t.testdir({ config }), 'config')];
+  const { code, stderr } = await kuorum(['logs', 'web', ...access]);
   t.match(stderr, /kuorum: web app: forbidden/);
   t.equal(code, 1);
+
+  const following = startKuorum(['logs', '-f', 'wbe', ...access]);
+  t.teardown(() => following.kill());
+  let notes = '';
+  following.stderr?.on('data', (data) => (notes += String(data)));
+  await eventually('the note', () => notes.includes('waiting for a matching container in namespace default'));
 });

@@ -70,6 +70,9 @@ const write = (text: string): Promise<void> =>
 
 const note = (text: string): void => void process.stderr.write(`${colors.dim(text)}\n`);
 
+const placeOf = ({ namespace }: PodScope): string =>
+  namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
+
 /** Resolves with true if any log matched. */
 async function show(client: KubeClient, scope: PodScope, flags: PodLogsFlags, signal: AbortSignal): Promise<boolean> {
   const isShown = textFilter(flags);
@@ -95,6 +98,7 @@ async function show(client: KubeClient, scope: PodScope, flags: PodLogsFlags, si
       hasLogs = true;
       if (change !== 'found') note(`${signs[change]} ${nameOf(source)}`);
     },
+    onWaiting: () => note(`kuorum: waiting for a matching container in ${placeOf(scope)}`),
     onProblem: (message, source) => {
       note(`kuorum: ${source ? `${nameOf(source)}: ` : ''}${message}`);
       if (!flags.follow) process.exitCode = 1;
@@ -126,7 +130,7 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
     const scope = await scopeOf(client, what, flags, namespace);
     const hasLogs = await show(client, scope, flags, abort.signal);
     if (!hasLogs && !abort.signal.aborted) {
-      const place = scope.namespace === undefined ? 'any namespace' : `namespace ${scope.namespace}`;
+      const place = placeOf(scope);
       throw new UserError(`no matching container has ${flags.previous ? 'a previous run' : 'run'} in ${place}${hint}`);
     }
   } catch (error) {

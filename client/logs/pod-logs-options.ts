@@ -21,6 +21,8 @@ export interface PodLogsOptions {
   readonly clock?: Clock;
   /** called when a log is `found` at the start, is read from a `deleted` pod, appears later (`joins`), or `ends` */
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
+  /** called if `follow` is on and there is no log to follow yet */
+  readonly onWaiting?: () => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
   /**
    * also reads the logs of pods that were deleted within the last hour. Default: true if `follow` is off and no

@@ -73,5 +73,7 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
     }
   }
   yield* mergeByTime(history);
-  if (follow && !signal.aborted) yield* followPods(options, positions, problems);
+  if (!follow || signal.aborted) return;
+  if (sources.length === 0) options.onWaiting?.();
+  yield* followPods(options, positions, problems);
 }
