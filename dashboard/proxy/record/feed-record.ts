@@ -241,8 +241,9 @@ export class RecordFeed implements FeedState {
 
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
     const feed = new KindFeed(kind, this.#record, this.#pause);
+    // keep a scope whose list worked, or each retry would record other namespaces' objects as created and deleted
+    if (!this.#feeds.get(kind.id)?.isListed) this.inNamespace.delete(kind.id);
     this.#feeds.set(kind.id, feed);
-    this.inNamespace.delete(kind.id);
     const follower: Follower<AnyObject> = {
       begin: () => feed.begin(),
       page: (body) => feed.page(body),
@@ -264,6 +265,7 @@ export class RecordFeed implements FeedState {
         follower,
         signal,
       );
+    if (this.inNamespace.has(kind.id)) return follow(this.namespace);
     const startedMs = systemClock.monotonicMs();
     try {
       await follow('');
