@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { untilAborted } from '../../base/abort.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
+import { rfc3339 } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -45,7 +46,9 @@ function printHistory(store: BackupFile, target: string | undefined, marksFile: 
 
 async function revisionOf(folder: string, at: string | undefined): Promise<number | undefined> {
   if (at === undefined) return undefined;
-  const revision = await withStore(folder, (store) => revisionAt(changesIn(store), at));
+  const onLate = (lastMs: number): void =>
+    void process.stderr.write(`kuorum: --at ${at} is after the last change, at ${rfc3339(lastMs)} (UTC)\n`);
+  const revision = await withStore(folder, (store) => revisionAt(changesIn(store), at, onLate));
   if (revision !== undefined) return revision;
   throw new UserError(
     `--at ${at} is not a time or revision in this recording. Write a time with seconds, as in 14:05:09; \`--history\` lists them`,

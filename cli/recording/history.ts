@@ -197,9 +197,14 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
 /**
  * Returns the revision for `--at`. The value is a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`,
  * which selects the last change up to that time. A time without a zone is in UTC. Undefined if the value is neither, or
- * is earlier than all changes. Throws a UserError if a time needs a date.
+ * is earlier than all changes. Throws a UserError if a time needs a date. If the time is later than all changes,
+ * `onLate` gets the time of the last one.
  */
-export function revisionAt(changes: Iterable<ObjectChange>, moment: string): number | undefined {
+export function revisionAt(
+  changes: Iterable<ObjectChange>,
+  moment: string,
+  onLate?: (lastMs: number) => void,
+): number | undefined {
   if (/^\d+$/.test(moment)) return Number(moment);
   const isClock = /^\d\d:\d\d:\d\d$/.test(moment);
   const givenMs = Date.parse(/^\d{4}-\d\d-\d\d[T ][\d:.]+$/.test(moment) ? `${moment}Z` : moment);
@@ -208,6 +213,8 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
   const dated = datedChanges(changes);
   if (dated.length === 0) return undefined;
   const untilMs = isClock ? onRecordedDay(moment, dated) : givenMs;
+  const lastMs = dated.at(-1)!.atMs;
+  if (untilMs > lastMs) onLate?.(lastMs);
   return dated.findLast(({ atMs }) => atMs <= untilMs)?.revision;
 }
 

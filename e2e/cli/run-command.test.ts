@@ -128,9 +128,10 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const mistakes = [
       ['--history', 'cm/hello', /has no cm\/hello\. Write the kind in full/],
       ['--at', '14:05', /Write a time with seconds/],
+      ['--at', '2999-01-01T00:00:00Z', /is after the last change, at .* \(UTC\)/],
     ] as const;
     for (const [flag, value, advice] of mistakes) {
-      const wrong = kuorumProgram(['replay', file, flag, value]);
+      const wrong = kuorumProgram(['replay', file, flag, value, '--', 'true']);
       t.match((await execute(wrong.command, wrong.args, { env: wrong.env })).stderr, advice);
     }
 
