@@ -177,7 +177,7 @@ export const showObject =
       bell.ring();
     };
     // show the ClusterRecord's copy until the API server answers, except for Secrets: that copy hides their values
-    const recorded = kind === 'secrets' ? undefined : record.named(request);
+    const recorded = kind === 'secrets' || !knows(kind, namespace) ? undefined : record.named(request);
     const known = recorded && record.versionAt(recorded);
     if (known !== undefined) note(known);
     const follower = {
