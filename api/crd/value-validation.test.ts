@@ -165,3 +165,12 @@ void t.test('the keywords `oneOf` and `not` accept a valid update that leaves th
   t.strictSame(update({ oneOf: [modeIs('b'), { required: ['other'] }] }), [], 'an unchanged invalid field may stay');
   t.end();
 });
+
+void t.test('a status that lacks a required field is accepted as long as it is unchanged', (t) => {
+  const schema = object({ phase: { type: 'string' }, ready: { type: 'boolean' } }, { required: ['ready'] });
+  const update = (phase: string): string[] =>
+    validateValue({ phase }, schema, { root: 'status', old: { value: { phase: 'a' } } }).map(errorText);
+  t.strictSame(update('a'), []);
+  t.strictSame(update('b'), ['status.ready: Required value']);
+  t.end();
+});

@@ -27,7 +27,9 @@ export function validateValue(
   { root = '', old }: ValueValidation = {},
 ): FieldError[] {
   if (schema === undefined) return [];
-  return checked(value, schema, { path: '', root, old }).errors;
+  // Kubernetes never counts a whole object as unchanged, because it compares by schema and `metadata` has none.
+  const check = root === '' ? checked : ratcheted;
+  return check(value, schema, { path: '', root, old }).errors;
 }
 
 interface Place {
