@@ -55,7 +55,7 @@ export interface FieldScope {
   /** '' for the object itself */
   readonly subresource: string;
   readonly versions: Versions;
-  /** true for custom resources with the conversion strategy `None` */
+  /** true if a conversion changes only `apiVersion`: custom resources with the conversion strategy `None` */
   readonly convertsNameOnly?: boolean;
   /** an empty object of this kind in Go's form (see codec/go-values.ts) */
   readonly zero: Json;

@@ -13,7 +13,7 @@ export interface TypedSchema {
 export type ScalarKind = 'numeric' | 'string' | 'boolean' | 'untyped';
 
 export interface ListSchema {
-  /** true if items are identified by their keys or, without keys, by their value */
+  /** true if the list merges item by item. Items are matched by `keys`, or by their value if there are no keys */
   readonly associative: boolean;
   /** the names of the fields that identify an item (`listMapKeys`) */
   readonly keys: readonly string[];

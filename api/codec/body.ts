@@ -172,7 +172,7 @@ const notRegistered = (gvk: GroupVersionKind): string =>
 const cannotHandle = (gvk: GroupVersionKind, expected: GroupVersionKind, why: string): StatusError =>
   newBadRequest(`${gvk.kind} in version ${goQuote(gvk.version)} cannot be handled as a ${expected.kind}: ${why}`);
 
-/** Returns the body's kind. Missing parts come from the expected kind. */
+/** Returns the body's kind. If the body omits `apiVersion` or `kind`, the value comes from `expected`. */
 function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
   const found = value === null ? {} : value;
   if (!isObject(found)) {

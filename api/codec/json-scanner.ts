@@ -1,5 +1,5 @@
 /**
- * A JSON reader that keeps duplicate keys and the exact text of numbers. JSON.parse loses both, but Kubernetes' error
+ * Reads JSON, and records duplicate keys and the exact text of numbers. JSON.parse loses both, but Kubernetes' error
  * messages need them. Syntax errors have the messages of Go's encoding/json.
  */
 import { JsonCursor, stringEnd } from '../../base/text/json-cursor.ts';

@@ -225,7 +225,7 @@ export function readYamlFile(text: string): unknown {
 
 /** Matches characters that go-yaml refuses, or reads as line breaks, but that JSON does not escape. */
 const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
-/** Matches YAML 1.1's special keys, and blocks that start with a tab or have only spaces. */
+/** Matches strings that go-yaml misreads unless quoted: `<<`, `=`, blank text, and text that starts with a tab. */
 const misread = /^(<<|=)$|^\n*\t|^[ \n]+$/;
 
 const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;

@@ -98,7 +98,7 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   return steps;
 }
 
-/** Returns the distinct values at the path. With duplicates, steps like `[0,0]` and `..` would multiply the work. */
+/** Returns the distinct values at the path. Keeping duplicates would multiply the work at each `[0,0]` or `..`. */
 export function findByJsonPath(value: unknown, path: JsonPath): unknown[] {
   let found = new Set([value]);
   for (const step of path) {

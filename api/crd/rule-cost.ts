@@ -45,7 +45,7 @@ interface Cost {
   readonly cost: number;
 }
 
-/** Reports rules that are too expensive, except those in `stored`, which were accepted before. */
+/** Reports rules that are too expensive, except those in `stored`: the rules that the CRD had before the update. */
 export class CostCheck {
   readonly #root: SchemaProps;
   readonly #stored: ReadonlySet<string>;

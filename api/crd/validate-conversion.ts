@@ -7,7 +7,7 @@ const strategies: readonly string[] = ['None', 'Webhook'];
 export interface ConversionRules {
   /** true if the CRD must list a ConversionReview version that this server supports */
   readonly needsKnownReview: boolean;
-  /** true to validate the CA bundle. Set if the CRD is established and its old bundle was valid or empty */
+  /** true to validate the CA bundle. It is true if the CRD is established and its old bundle was valid or empty */
   readonly checksCaBundle: boolean;
 }
 

@@ -24,7 +24,7 @@ export function nextTimeMs(schedule: CronSchedule, afterMs: number, processZone:
   return undefined;
 }
 
-/** Returns how far we can jump without missing a match; 0 if this minute matches. */
+/** Returns how much time the search can skip without missing a match; 0 if this minute matches. */
 function untilCandidateMs(schedule: CronSchedule, local: Date): number {
   const toNextHour = hourMs - local.getUTCMinutes() * minuteMs;
   // To reach the next day, jump to 21:00 and then hour by hour, because a daylight saving change can shorten the day.

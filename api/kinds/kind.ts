@@ -32,7 +32,7 @@ export interface KindRules<T> {
   readonly createOnUpdate?: boolean;
   /** DELETE responds with the object, not with a Status; default false */
   readonly returnsDeleted?: boolean;
-  /** a DELETE without a propagation policy orphans the dependents, which is the legacy behavior */
+  /** a DELETE without a propagation policy orphans the dependents, as in early Kubernetes versions */
   readonly orphansByDefault?: boolean;
   /** a DELETE ignores its propagation policy, because the garbage collector does not watch this kind */
   readonly ignoresPropagation?: boolean;

@@ -60,7 +60,8 @@ function updateErrors(
   validate: UpdateValidator,
 ): FieldError[] {
   let own = validate(object, old);
-  // Validators compare immutable fields as text, but `1Gi` equals `1073741824`. Only refused updates pay for the copy.
+  // Validators compare immutable fields as text, but `1Gi` equals `1073741824`. So after an error, validate again
+  // with the old quantities written like the new ones.
   if (own.length > 0) {
     own = validate(object, inNotationOf(object, old, typeNode(recordOf(gvk).info.typeName)) as KubeObject);
   }

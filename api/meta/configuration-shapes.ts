@@ -1,6 +1,6 @@
 /**
- * The fields and types of the API server's configuration files. Readers pass them to `decodeShape`, because a value of
- * the wrong type could otherwise disable a rule.
+ * The fields and types of the API server's configuration files. `decodeShape` checks each file against its shape,
+ * because a value of the wrong type could otherwise disable a rule.
  */
 import { isObject } from '../../base/json-object.ts';
 import type { Shape } from '../../base/json-shape.ts';

@@ -151,7 +151,7 @@ export function isConfigMapKey(value: string): string[] {
   return [...errors, ...dotErrors(value)];
 }
 
-/** Since 1.34, any printable ASCII except `=` is valid. */
+/** Since Kubernetes 1.34, any printable ASCII except `=` is valid. */
 export function isEnvVarName(value: string): string[] {
   if (value === '') return ['environment variable name must be non-empty'];
   return /^[\x20-\x3c\x3e-\x7e]+$/.test(value)

@@ -17,7 +17,7 @@ export function positions(list: readonly unknown[], mergeKey: string): Map<unkno
 
 /**
  * Returns `live` without the items that a merge deleted, and with one new item appended for each of them.
- * kube-apiserver merges in place, so it takes this for the live order when it applies `$setElementOrder`.
+ * kube-apiserver merges in place, so its live list looks like this by the time it applies `$setElementOrder`.
  */
 export function refilled(live: readonly unknown[], merged: readonly unknown[], mergeKey: string): unknown[] {
   const before = positions(live, mergeKey);

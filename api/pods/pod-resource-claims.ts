@@ -10,7 +10,7 @@ export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 export interface ClaimOfPod {
   readonly name: string;
   /**
-   * true if the claim was created for this pod. Check its owner, because another claim may have taken its name
+   * true if the claim was created for this pod. Callers must check `isOwnedBy`: another claim may now have this name
    */
   readonly isOwn: boolean;
 }

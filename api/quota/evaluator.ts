@@ -20,7 +20,7 @@ export interface Evaluator<T = unknown> {
   usage(object: T, nowMs: number): QuantityList;
   /** why a quota that limits `names` refuses the object, such as a missing CPU request; '' if it is accepted */
   problem(names: readonly string[], object: T): string;
-  /** true if the object matches a quota scope, such as BestEffort. Most kinds match none */
+  /** true if the object matches a quota scope, such as BestEffort. Always false for most kinds */
   isInScope(scope: ScopedResourceSelectorRequirement, object: T): boolean;
 }
 

@@ -58,8 +58,8 @@ function computeUsage(requests: QuantityList, limits: QuantityList): Map<string,
 }
 
 /**
- * False for finished pods, and for deleted pods whose grace period is over. The latter rule keeps pods that are stuck
- * on a lost node from using up a namespace's quota.
+ * False for finished pods, and for deleted pods whose grace period is over. Otherwise, pods that are stuck
+ * on a lost node would use up a namespace's quota.
  */
 function isAlive({ metadata, status }: Pod, nowMs: number): boolean {
   if (isPodFinished({ status })) return false;

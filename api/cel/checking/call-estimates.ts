@@ -107,7 +107,7 @@ const join: Estimator = ({ target, args: [separator] }) => {
   return { cost: scaled(all, traversalFactor), size: all };
 };
 
-/** The cost of a regex match, assuming one state per four pattern characters. The `+ 1` gives '' a cost too. */
+/** The cost of a regex match, assuming one state per four pattern characters. Even an empty text has a cost. */
 const patternCost = (text: Operand, pattern: Operand): Range =>
   productOf(scaled(sumOf(text.size, one), traversalFactor), scaled(pattern.size, regexFactor));
 

@@ -31,7 +31,7 @@ import {
 import { traversal } from './costs.ts';
 
 const nanosPerSecond = 1_000_000_000n;
-/** Doubles of this value or more do not fit into an int. */
+/** The smallest double that is too large for an int. */
 const intLimit = 2 ** 63;
 const uintLimit = 2 ** 64;
 

@@ -5,7 +5,7 @@ import type { CallCost } from '../environment.ts';
 const traversalFactor = 0.1;
 const regexFactor = 0.25;
 
-/** The cost of reading the first argument one or more times. */
+/** The cost of reading the first argument `times` times. */
 export const traversal =
   (times = 1): CallCost =>
   ([text]) =>

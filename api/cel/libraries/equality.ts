@@ -59,7 +59,7 @@ export const celEqual = (a: CelValue, b: CelValue): boolean => {
   const left = asNumeric(a);
   if (left !== undefined) {
     const right = asNumeric(b);
-    // == compares bigint and number exactly by value
+    // unlike `===`, `==` compares a bigint with a number by value
     return right !== undefined && left == right;
   }
   if (a === b) return true;

@@ -211,7 +211,7 @@ const sortBy = (macro: CallNode): Expansion => {
 
 type Macro = (macro: CallNode) => Expansion;
 
-/** Keyed by name and number of arguments. A leading dot marks a receiver-style macro. */
+/** Keyed by name and number of arguments. A leading dot marks a macro that is called as a method: `list.all(…)`. */
 const macros: Readonly<Record<string, Macro>> = {
   'has/1': has,
   '.all/2': all,

@@ -83,7 +83,7 @@ const validateWebhook = (webhook: Webhook, path: string, lenient: Leniency): Fie
   ...(lenient.conditions ? [] : validateMatchConditions(webhook.matchConditions, false, `${path}.matchConditions`)),
 ];
 
-/** The field is null in decoded JSON if the webhook lists no versions. */
+/** Despite its type, `admissionReviewVersions` is null if the webhook lists no versions. */
 const versionsOf = ({ admissionReviewVersions }: Webhook): readonly string[] => admissionReviewVersions ?? [];
 
 const validateAll = (configuration: Configuration, lenient: Leniency): FieldError[] => {

@@ -68,7 +68,7 @@ function validatePolicies(spec: StatefulSetSpec): FieldError[] {
   return errors;
 }
 
-/** Returns the template to validate: with the claims' volumes, and without the per-pod `hostname` and `subdomain`. */
+/** Returns the template to validate: with a volume for each claim template, and no `hostname` or `subdomain`. */
 function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
   const claims = (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? '');
   const template = spec.template ?? {};

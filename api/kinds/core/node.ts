@@ -21,7 +21,7 @@ function validateStatusResources(node: Node): FieldError[] {
 
 const validateNode = (node: Node): FieldError[] => [
   ...validateObjectMeta(node.metadata, false, nameIsDnsSubdomain),
-  // like a real server, report taint errors under `metadata`, although taints are in `spec`
+  // like kube-apiserver, report taint errors under `metadata`, although taints are in `spec`
   ...validateTaints(node.spec?.taints, 'metadata.taints'),
   ...validateStatusResources(node),
   ...validatePodCidrs(node.spec?.podCIDRs ?? []),

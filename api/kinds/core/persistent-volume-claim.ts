@@ -54,7 +54,7 @@ function validateSize(claim: PersistentVolumeClaim, old: PersistentVolumeClaim):
   const size = (of: PersistentVolumeClaim): ReturnType<typeof parseQuantity> =>
     parseQuantity(of.spec?.resources?.requests?.['storage'] ?? '0');
   if (compareQuantities(size(claim), size(old)) >= 0) return [];
-  // to recover from a failed expansion, the client may lower the request, as long as it exceeds the current capacity
+  // to recover from a failed expansion, the client may lower the request to any size above the current capacity
   const held = parseQuantity(old.status?.capacity?.['storage'] ?? '0');
   if (compareQuantities(size(claim), held) > 0) return [];
   return [forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity')];

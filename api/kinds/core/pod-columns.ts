@@ -77,7 +77,7 @@ function tallyContainers(pod: Pod, tally: Tally): void {
     if (terminated?.exitCode) failure = terminatedReason(terminated);
   }
   if (tally.reason !== 'Completed') return;
-  // A completed container must not hide others that still run or have failed.
+  // Do not show `Completed` for the pod if another container still runs or has failed.
   if (running) tally.reason = isConditionTrue(pod, 'Ready') ? 'Running' : (failure ?? 'NotReady');
   else if (failure !== undefined) tally.reason = failure;
 }

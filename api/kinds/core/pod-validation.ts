@@ -31,7 +31,7 @@ export function validatePod(pod: Pod): FieldError[] {
   ];
 }
 
-/** Refuses token projections in a pod without a service account. Normally admission has set the default account. */
+/** Refuses token projections in a pod without a service account. That is rare: admission sets `default`. */
 const tokensWithoutAccount = (spec: PodSpec): FieldError[] =>
   each(spec.volumes, 'spec.volumes', (volume, at) =>
     each(volume.projected?.sources, `${at}.projected.sources`, (source, sourceAt) =>

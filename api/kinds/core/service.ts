@@ -53,7 +53,7 @@ function keepAllocated(service: Service, old: Service): void {
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 
-/** Removes fields that the new Service type does not use, unless the update changed them; those fail validation. */
+/** Removes fields that the new Service type does not use. If the update changed one, it stays and fails validation. */
 function dropUnused(service: Service, old: Service): void {
   const { spec } = service;
   const before = old.spec;

@@ -128,7 +128,7 @@ const validateEndpointSliceUpdate = (slice: EndpointSlice, old: EndpointSlice): 
   ...validateImmutable(slice.addressType, old.addressType, 'addressType', null),
 ];
 
-/** Drops `deprecatedTopology`, which `nodeName` has replaced. */
+/** Drops `deprecatedTopology`, which `nodeName` has replaced, unless an update leaves the endpoints unchanged. */
 function dropTopology(object: EndpointSlice, old?: EndpointSlice): void {
   const { endpoints } = object;
   if (old !== undefined && semanticEqual(endpoints, old.endpoints)) return;

@@ -50,7 +50,7 @@ export const resourceV1beta1: Readonly<Record<string, UnstableForm>> = {
   }),
   ResourceSlice: unstableForm<V1.ResourceSlice, Beta.ResourceSlice>({
     toStable({ spec, ...slice }) {
-      const { nodeName, allNodes, devices, ...rest } = { ...spec }; // a bookmark has no spec
+      const { nodeName, allNodes, devices, ...rest } = { ...spec }; // the object of a watch bookmark has no spec
       return {
         ...slice,
         spec: {
