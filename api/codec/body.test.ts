@@ -190,3 +190,12 @@ void t.test('normalizing twice changes nothing', (t) => {
   t.strictSame(normalizeObject(once, pod), once);
   t.end();
 });
+
+void t.test('DeleteOptions may have the apiVersion of any custom resource', (t) => {
+  const expected = { group: '', version: 'v1', kind: 'DeleteOptions' };
+  for (const apiVersion of ['example.com/v1', 'batch.tutorial.kubebuilder.io/v1', 'networking.istio.io/v1beta1']) {
+    const options = { apiVersion, kind: 'DeleteOptions', propagationPolicy: 'Foreground' };
+    t.strictSame(decodeBody(encode(JSON.stringify(options)), 'application/json', expected).object, options);
+  }
+  t.end();
+});

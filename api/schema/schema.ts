@@ -202,10 +202,10 @@ const groupOfLabel = new Map(resourceFacts.map(({ group }) => [group.split('.')[
 export function typeOf(group: string, version: string, kind: string): string | undefined {
   if (!/^[A-Za-z0-9]+$/.test(kind)) return undefined;
   const label = group.split('.')[0];
-  if ((groupOfLabel.get(label) ?? group) !== group) return undefined;
+  const isBuiltIn = (groupOfLabel.get(label) ?? group) === group;
   const prefix = (Object.hasOwn(groupPrefixes, group) && groupPrefixes[group]) || `io.k8s.api.${label}`;
   const own = `${prefix}.${version}.${kind}`;
-  if (isStruct(own)) return own;
+  if (isBuiltIn && isStruct(own)) return own;
   const { main = 'v1' } = unstableVersion(group, version) ?? { main: version };
   if (main !== version) return typeOf(group, main, kind);
   if (everywhere.has(kind) || (unversioned.has(kind) && group === '' && version === 'v1')) {
