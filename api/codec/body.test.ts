@@ -2,7 +2,7 @@ import t from 'tap';
 import { StatusError } from '../meta/status.ts';
 import { parseGroupVersion } from '../schema/schema.ts';
 import { readTestdata } from '../testdata/read-testdata.ts';
-import { decodeBody, decodePatched, normalizeObject } from './body.ts';
+import { decodeBody, decodePatched, normalizeObject, parseObject } from './body.ts';
 import type { FieldValidation } from './body.ts';
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -197,5 +197,11 @@ void t.test('DeleteOptions may have the apiVersion of any custom resource', (t) 
     const options = { apiVersion, kind: 'DeleteOptions', propagationPolicy: 'Foreground' };
     t.strictSame(decodeBody(encode(JSON.stringify(options)), 'application/json', expected).object, options);
   }
+  t.end();
+});
+
+void t.test('a custom kind in the group core.example.com does not get the built-in type of the same name', (t) => {
+  const json = '{"apiVersion":"core.example.com/v1","kind":"Service","spec":{"id":9007199254740993,"plan":"a"}}';
+  t.hasStrict(parseObject(json), { spec: { plan: 'a' } });
   t.end();
 });

@@ -202,7 +202,7 @@ const groupOfLabel = new Map(resourceFacts.map(({ group }) => [group.split('.')[
 export function typeOf(group: string, version: string, kind: string): string | undefined {
   if (!/^[A-Za-z0-9]+$/.test(kind)) return undefined;
   const label = group.split('.')[0];
-  const isBuiltIn = (groupOfLabel.get(label) ?? group) === group;
+  const isBuiltIn = (groupOfLabel.get(label) ?? `${label}.k8s.io`) === group;
   const prefix = (Object.hasOwn(groupPrefixes, group) && groupPrefixes[group]) || `io.k8s.api.${label}`;
   const own = `${prefix}.${version}.${kind}`;
   if (isBuiltIn && isStruct(own)) return own;
