@@ -31,6 +31,8 @@ void t.test('simulatedUse reads the annotations of the pod and of its container'
 void t.test('simulatedUse stays within the container’s limits', (t) => {
   const greedy = podWith({ 'kuorum.dev/simulate': 'cpu=2 memory=1Gi' }, { cpu: '300m', memory: '128Mi' });
   t.strictSame(useOf(greedy), [300, 128]);
+  const unlimited = podWith({ 'kuorum.dev/simulate': 'cpu=2 memory=1Gi' }, { cpu: '0', memory: '0' });
+  t.strictSame(useOf(unlimited), [2000, 1024], 'a limit of 0 means no limit');
   t.end();
 });
 

@@ -100,13 +100,13 @@ export function simulatedCounters(
 /** Returns the total usage of all pods of a workload, from the text of its `kuorum.dev/load` annotation. */
 export const loadIn = (text: string, nowMs: number): Partial<Use> => useIn(settingsIn(text), nowMs);
 
-/** A container cannot use more than its limits. */
+/** A container cannot use more than its limits. A limit of 0 means no limit. */
 function limited({ resources }: Container, { nanoCores, bytes }: Use): Use {
   const { cpu, memory } = resources?.limits ?? {};
   const [cores, bytesMax] = [cpu, memory].map((limit) => (limit === undefined ? undefined : unitsIn(limit)));
   return {
-    nanoCores: Math.round(Math.min(nanoCores, (cores ?? Infinity) * nano)),
-    bytes: Math.round(Math.min(bytes, bytesMax ?? Infinity)),
+    nanoCores: Math.round(Math.min(nanoCores, (cores || Infinity) * nano)),
+    bytes: Math.round(Math.min(bytes, bytesMax || Infinity)),
   };
 }
 
