@@ -104,7 +104,7 @@ export function clusterDns(options: ClusterDnsOptions): AnswerQuery {
     const [first] = records;
     if (first?.type === 'CNAME') return response(query, domain, { answers: await follow(first, query, aliases) });
     const asked = records.filter(({ type }) => type === question.type || isAny(question));
-    // the cache rotates addresses, but queries with a DNS cookie never hit it
+    // start at a random address. The cache rotates addresses too, but queries with a DNS cookie never hit the cache
     const start = question.type === 'A' || question.type === 'AAAA' ? random.below(asked.length) : 0;
     const answers = [...asked.slice(start), ...asked.slice(0, start)].slice(0, recordsMax);
     const code = found === 'missing' ? noSuchName : 0;

@@ -56,6 +56,7 @@ export const clusterIps = ({ spec }: Service): string[] =>
 const hostOf = ({ hostname }: Endpoint, address: string): string =>
   hostname || address.replace(/[.:]/g, '-').replace(/-$/, '-0');
 
+/** An address of a Service: a cluster IP or an endpoint. */
 interface Place {
   /** '' for a cluster IP */
   readonly host: string;

@@ -51,7 +51,7 @@ const hasRun = ({ status }: Pod): boolean =>
   [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some((each) => each.containerID);
 
 /**
- * Returns the annotations that simulate the pod. They are fixed once a container has run, as in a kubelet's sandbox,
+ * Returns the annotations that control the pod's simulation. Once a container has run, changes to them are ignored,
  * because the pod's whole history is computed from them.
  */
 function simulationAnnotations({ metadata }: Pod, before: Pod | undefined): Record<string, string> | undefined {

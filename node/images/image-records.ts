@@ -35,7 +35,7 @@ export function namedImage(id: string, records: readonly ImageRecord[]): NamedIm
 
 export const idsIn = (records: readonly ImageRecord[]): Set<string> => new Set(records.map(({ image }) => image));
 
-/** Returns the images of containers, and the images that took over their names, which a restart needs. */
+/** Returns the images that containers run, and newer images with the same names, which containers use on restart. */
 export function idsInUse(uses: readonly ImageRecord[], names: readonly ImageRecord[]): Set<string> {
   const used = new Set(uses.flatMap((use) => use.names ?? []));
   return idsIn([...uses, ...names.filter(({ name }) => used.has(name))]);
@@ -63,7 +63,7 @@ export class ImageRecords {
 
   async #read(path: string): Promise<ImageRecord | undefined> {
     try {
-      // an empty or cut record counts as absent. A power failure may leave one if records are not durable
+      // an empty or truncated record counts as absent. A power failure may leave one if records are not durable
       return objectIn(await readFile(path, 'utf8')) as ImageRecord | undefined;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;

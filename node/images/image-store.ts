@@ -75,7 +75,7 @@ function asId(reference: string): string | undefined {
 
 /**
  * Stores container images in one folder, which the processes of all of a user's nodes and clusters share.
- * A missing, empty or cut file affects only the images that it belongs to, and adding them again repairs it.
+ * A missing, empty or truncated file affects only the images that it belongs to, and adding them again repairs it.
  */
 export class ImageStore {
   readonly folder: string;

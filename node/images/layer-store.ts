@@ -107,7 +107,7 @@ export class LayerStore {
     return mode !== undefined && mode !== (await stat(this.filesOf(diffId)).catch(() => undefined))?.mode;
   }
 
-  /** Returns the path of a layer's missing or damaged part. It does not check the single files in `files`. */
+  /** Returns the path of a layer's missing or damaged part. It does not check the individual files in `files`. */
   async #damageOf(diffId: string): Promise<string | undefined> {
     const files = this.filesOf(diffId);
     const [facts, state, undeclared] = await Promise.all([

@@ -19,7 +19,7 @@ export async function isHeld(path: string): Promise<boolean> {
   return lease !== undefined && untouchedMs(lease.mtimeMs) < staleMs;
 }
 
-/** The file stays empty, so that images can be removed from a full disk. */
+/** Tries to create the lease file. It stays empty, so that users can remove images even when the disk is full. */
 async function take(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, 'wx');

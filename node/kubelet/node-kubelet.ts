@@ -42,7 +42,7 @@ import { UserNamespaces } from './containers/user-namespaces.ts';
 /** How often to refresh files of ConfigMaps, Secrets and tokens, as in Kubernetes' kubelet. */
 const volumeRefreshMsDefault = 60_000;
 const heartbeatMsDefault = 10_000;
-/** How long a stopping kubelet waits for the API server. Its containers need the rest of its time to stop. */
+/** How long a stopping kubelet waits for the API server. It is short, to leave time for stopping the containers. */
 const lastRequestsMs = 1500;
 const clusterDomainDefault = 'cluster.local';
 

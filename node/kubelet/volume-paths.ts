@@ -1,4 +1,4 @@
-/** Finds a pod's volumes on the host. A restarted kubelet does not mount the volumes of running pods again. */
+/** Saves the host paths of a pod's volumes, because a restarted kubelet does not remount those of running pods. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Volume } from '../../api/types/core-v1.ts';

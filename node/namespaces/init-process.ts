@@ -118,7 +118,7 @@ export class InitProcess {
     rmSync(`${path}.pid`, { force: true });
     // the script may contain secrets, so its first command deletes its own file
     writeFileSync(path, `rm -f ./${name}\n${program}\n`, { mode: 0o600 });
-    // root may stop a user's cluster, whose init process must be able to read the script
+    // if root stops another user's cluster, that user's init process must be able to read the script
     const { uid, gid } = statSync(this.folder);
     if (process.getuid?.() === 0 && uid !== 0) lchownSync(path, uid, gid);
     const commands = openSync(join(this.folder, 'commands'), constants.O_WRONLY | constants.O_NONBLOCK);

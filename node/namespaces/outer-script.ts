@@ -60,7 +60,7 @@ export function outerScript(options: OuterNamespaces): string {
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
     // end the namespaces when the state file or the FIFO `commands` disappears. An interrupted start may leave an init
-    // process whose PID was never saved. The next start recreates `folder`, which deletes the FIFO and so ends it
+    // process whose PID was never saved. The next start recreates `folder`, which deletes the FIFO and ends that init
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
     // this subshell also removes the cgroups, because no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,

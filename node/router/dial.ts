@@ -44,7 +44,7 @@ function untilConnected(socket: Socket, what: string): Promise<Socket> {
 export function dial({ host, port }: Target, addresses?: readonly LookupAddress[]): Promise<Socket> {
   const lookup: LookupFunction | undefined =
     addresses && ((_host, _options, done) => done(null, addresses as LookupAddress[]));
-  // a pod's own keepalive probes end at the relay, so this socket must send them
+  // a pod's TCP keepalive probes reach only our relay, not the server, so this socket sends its own
   const keepAlive = { keepAlive: true, keepAliveInitialDelay: 30_000 };
   const options = { host, port, noDelay: true, allowHalfOpen: true, ...keepAlive, ...(lookup && { lookup }) };
   return untilConnected(connect(options), targetText({ host, port }));

@@ -2,8 +2,8 @@
 export const kubeletFolderVariable = 'KUORUM_KUBELET_FOLDER';
 
 /**
- * Rewrites the kubelet's paths in a message to those that the user sees. On the machine, /var/lib/kubelet may belong
- * to a real kubelet.
+ * Replaces /var/lib/kubelet in a message with the host folder that is mounted there. Users need that path, because the
+ * host's own /var/lib/kubelet may belong to another kubelet.
  */
 export const onMachine = (message: string, folder = process.env[kubeletFolderVariable]): string =>
   message.replace(/(?<![\w./-])\/var\/lib\/kubelet(?![\w-])/g, (inner) => folder ?? inner);

@@ -92,8 +92,8 @@ async function loginFrom(config: DockerConfig, registry: string, repository: str
 }
 
 /**
- * Returns the credentials that `docker login` or `podman login` has stored for a repository. An invalid file is no
- * error, because the pull may succeed without a login.
+ * Returns the credentials that `docker login` or `podman login` has stored for a repository. An invalid file is
+ * skipped, because the pull may succeed without a login.
  */
 export async function userLogin(
   registry: string,

@@ -112,7 +112,7 @@ export async function hostsFor(registry: string, folders: readonly string[]): Pr
       if (!names.includes('hosts.toml')) return await certificatesIn(folder, names);
       return await parseHosts(await readFile(path, 'utf8'), folder);
     } catch (error) {
-      // drop the parser's quote of the file: headers may have passwords, and pods' events show this message
+      // omit the lines that the parser quotes: they may contain passwords, and this message appears in pod events
       if (error instanceof TomlError)
         throw new ImageError('invalid', `${path}: ${error.message.split('\n')[0]} in line ${error.line}`);
       throw new ImageError('invalid', `${path}: ${messageOf(error)}`, { cause: error });

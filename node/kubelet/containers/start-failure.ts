@@ -21,7 +21,7 @@ export function startFailed(
   nowMs: number,
 ): void {
   if (error instanceof LostVolumeError) {
-    // the plan now mounts the volume again, which reports the loss and waits for the data
+    // forget the mount, so that the kubelet mounts the volume again. That fails with an event until the data is back
     record.volumes = new Map([...record.volumes].filter(([name]) => name !== error.volume));
     record.mountFailure = { retryAtMs: nowMs + remountMs, delayMs: remountMs };
     return;

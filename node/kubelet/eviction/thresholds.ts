@@ -60,7 +60,7 @@ export function thresholdsOf(settings: KubeletSettings): Threshold[] {
   const read = (field: string, list: Readonly<Record<string, string>>, isSoft: boolean): Threshold[] =>
     Object.entries(list).flatMap(([name, text]) => {
       const signal = signalOf(field, name);
-      // as in Kubernetes, 100% also turns a threshold off
+      // as in Kubernetes, 100% turns a threshold off, just like 0
       const value = text === '100%' ? undefined : valueOf(`${field}.${name}`, text);
       const grace = evictionSoftGracePeriod[name];
       if (isSoft && grace === undefined) {

@@ -114,7 +114,7 @@ export class KubeletActivity {
   watchProbes(run: ProbeRunner): ProbeRunner {
     return async (probe, target, kind) => {
       const { name = '', namespace = '', uid = '' } = target.pod.metadata ?? {};
-      // get the counters first, so that a probe that outlasts its pod cannot bring them back
+      // look up the counters before the probe runs, so that a slow probe cannot recreate those of a removed pod
       const counts = this.probes.get(uid) ?? new Map<string, Counted>();
       this.probes.set(uid, counts);
       const outcome = await run(probe, target, kind);

@@ -198,7 +198,7 @@ export class NodeAgent {
     };
     if (Object.keys(labels).some((key) => this.#node?.metadata?.labels?.[key] === undefined))
       this.#node = await client.resource(nodes).patch(input.name, 'strategic', { metadata: { labels } }, '', 'status');
-    // the id changes if the volumes' folder is deleted, and new volumes get a folder only with the current id
+    // the volumes folder gets a new id after it was deleted. Publish that id, or new volumes could not be mounted
     if (input.volumesId !== undefined && input.volumesId !== this.#node.metadata?.annotations?.[volumesIdAnnotation]) {
       const annotations = nodeAnnotations(input);
       this.#node = await client.resource(nodes).patch(input.name, 'strategic', { metadata: { annotations } });

@@ -98,7 +98,7 @@ export class PodWorkers {
     return this.#records.get(uid)?.finished ?? true;
   }
 
-  /** Returns the pod with its latest status. A client may see that status before the kubelet's own watch does. */
+  /** Returns the pod with its last computed status. Clients may see that status before the kubelet's informer does. */
   withLatestStatus(pod: Pod): Pod {
     return { ...pod, status: this.#records.get(pod.metadata?.uid ?? '')?.status ?? pod.status };
   }

@@ -130,7 +130,7 @@ export class ProbeManager {
     // only readiness matters for a container that is being stopped
     const isStopping = target.pod.metadata?.deletionTimestamp !== undefined || !this.results(target.containerId).live;
     if (kind !== 'readiness' && isStopping) return;
-    // No other probe runs until the startup probe succeeds. Its success schedules the others, and ends its own runs.
+    // Only the startup probe runs until it succeeds. After that, only the other probes run.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

@@ -148,7 +148,7 @@ export async function* readLog(source: LogSource, options: LogOptions): AsyncGen
   };
   for await (const lines of linesOf(source, options)) {
     if (source.signal.aborted) return;
-    // join the lines, because each piece becomes an HTTP chunk, which the API server handles separately too
+    // join the lines for speed: each yielded buffer becomes an HTTP chunk, which the API server forwards separately
     const text = Buffer.concat([...shown(lines, options, left)]);
     if (text.length > 0) yield text;
     if (left.bytes <= 0 || left.lines <= 0) return;

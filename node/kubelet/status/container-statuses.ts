@@ -187,11 +187,11 @@ export function isInitialized(input: StatusInput): boolean {
 /** Returns the last reported status of a container that has ended and was then removed from the runtime. */
 function lastReportedStatus(input: StatusInput, { name }: Container): ContainerStatus | undefined {
   const { pod, observed, record, ending } = input;
-  // a live pod starts over if it has lost its containers or its sandbox, and must then show why a start fails
+  // a pod that lost its containers or its sandbox starts over. The old status would then hide why a start fails
   const startsOver = !ending && (observed.containers.length === 0 || record.waiting.has(name));
   if (startsOver || newestOf(observed, name) !== undefined) return undefined;
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  // in a live pod, only completed init containers do not run again
+  // unless the pod is terminating, keep only the statuses of completed init containers, because all others run again
   const kept = ending
     ? [...containerStatuses, ...initContainerStatuses]
     : initContainerStatuses.filter(({ ready }) => ready);

@@ -67,7 +67,7 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
   // refuse paths that are hidden from pods. The runtime checks too, but only after we have created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
-  // a folder of the machine that is mounted into the node's own /tmp or /run stays there after its deletion
+  // if a host folder is mounted into the node's /tmp or /run and then deleted, the node still sees it, with 0 links
   for (let each = path; isInOwnFolder(each); each = dirname(each)) {
     if ((await statOf(each))?.nlink !== 0) continue;
     throw new MissingSourceError(`${each} was deleted while the cluster ran. Once it exists again, ${restart}`);
@@ -88,7 +88,7 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
       `The node cannot create ${path} on this machine, and uses the substitute ${onMachine(located)}. To use ${path}, create it, copy the substitute's files there, and ${writableAdvice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
-    // name a link's target, because listing a link inside a writable folder has no effect
+    // for a symlink, name its target: adding the link to nodes.writablePaths has no effect if its folder is writable
     const target = await realpath(path);
     const subject = target === resolve(path) ? path : `${target}, the target of ${path},`;
     place.note(`${subject} is read-only for this node. To let pods write there, ${writableAdvice}`);

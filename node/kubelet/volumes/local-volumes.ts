@@ -53,7 +53,7 @@ export class LocalVolumes {
     return new LocalVolumes(folder, own);
   }
 
-  /** Gives a volume that was made in `folder` an empty folder if its own was deleted, so that pods can mount it. */
+  /** Recreates a volume's deleted folder, empty, so that pods can mount it. Skips volumes never made in `folder`. */
   static async maybeRemake(folder: string, name: string): Promise<void> {
     const path = join(folder, name);
     if (!existsSync(path) && existsSync(join(folder, '.made', name))) await makeVolumeFolder(path);

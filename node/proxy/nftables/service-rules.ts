@@ -10,8 +10,8 @@ import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts
 
 export interface ProxyView extends NodeView {
   /**
-   * the CIDRs of this node's pods. Other clients count as external, even pods of other nodes: an endpoint on a third
-   * node or on their own would reply to them directly, past this node's NAT
+   * the CIDRs of this node's pods. Other clients count as external, even pods of other nodes, because an endpoint
+   * that is not on this node would reply to such a pod directly, and bypass this node's NAT
    */
   readonly podCidrs: readonly string[];
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */

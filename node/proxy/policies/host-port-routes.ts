@@ -20,7 +20,7 @@ export interface HostPortRoute {
   readonly podIp: string;
   /** the pod's address and port, such as `10.244.1.3:8080` */
   readonly target: string;
-  /** for UDP, a conntrack zone that changes with the target, so that open flows move to the port's next pod */
+  /** for UDP, a conntrack zone that changes with the target, so that open flows follow the host port to a new pod */
   readonly zone: number | undefined;
 }
 

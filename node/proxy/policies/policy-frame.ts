@@ -19,7 +19,7 @@ export function policyFrame(family: Family): TableFrame {
     hooks: (table) => [
       `add chain ${table} zones-in { type filter hook prerouting priority -301 ; }`,
       `add rule ${table} zones-in jump host-port-zones`,
-      // after the DNAT of Services, which also takes precedence over the runtime's host ports
+      // runs after the DNAT of Services, so Services take precedence over host ports, as they do without policies
       `add chain ${table} dnat-in { type nat hook prerouting priority -99 ; }`,
       `add rule ${table} dnat-in jump host-ports`,
       ...directions.flatMap(([direction, side, priority]) => [

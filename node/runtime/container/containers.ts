@@ -294,7 +294,7 @@ export class Containers {
     Object.assign(record, {
       state: containerState.exited,
       exitCode: code,
-      finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, a lost container ends when we find it gone
+      finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, an unknown exit time defaults to now
       ...(reason && { reason }),
     });
     await saveRecord(this.folderOf(record.id), record).catch((error: unknown) => {

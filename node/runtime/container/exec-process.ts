@@ -84,7 +84,7 @@ export class ExecProcess {
 
   /**
    * Kills the process, and then the runtime's `exec` command, which would wait for the process' children to close
-   * stdout and stderr. That command must first start and reap the process, or the process would stay behind.
+   * stdout and stderr. The order matters: if `exec` died first, the process would keep running or stay a zombie.
    */
   async kill(): Promise<void> {
     const child = this.#child;

@@ -29,7 +29,7 @@ const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'u
 
 export interface Ending {
   readonly code: number;
-  /** absent for a lost container, because nothing shows when it ended */
+  /** the exit time; unknown if `isLost` is true */
   readonly atMs?: number;
   /** true if the supervisor was killed, in which case `code` is not the container's real exit code */
   readonly isLost: boolean;

@@ -103,8 +103,8 @@ async function passOutput(from: Readable, to: Writable | undefined, onTooMuch: (
 }
 
 /**
- * Connects a process with a client until the process ends. As in Kubernetes, the process outlives its client: uploads
- * send their input and disconnect at once. It is then killed only if it has a terminal, or keeps printing.
+ * Connects a process with a client until the process ends. As in Kubernetes, the process outlives its client, because
+ * a client may disconnect right after an upload. The process is then killed only if it has a TTY, or keeps printing.
  */
 export async function joinExec(process: ExecProcess, streams: CommandStreams): Promise<number> {
   const { error, stdin, stdout, stderr, resize } = streams;

@@ -23,7 +23,7 @@ import { SpdyHeaderReader } from './spdy-headers.ts';
 const cancelStatus = 5;
 const streamsMax = 1_000;
 const unreadBytesMax = 1024 * 1024;
-/** The id of our pings. Clients do not answer an odd id (SPDY/3.1, 2.6.5); an answer would block behind their input. */
+/** Our ping id is odd, so clients do not answer (SPDY/3.1, 2.6.5). An answer would queue behind their unread input. */
 const heartbeatId = uint32s(0xffff_ffff);
 
 export class SpdyStream extends Duplex {

@@ -130,7 +130,7 @@ export class CsiDrivers {
     if (node === undefined) return;
     // a driver may have been removed while the kubelet was down
     this.#isUnpublished ??= node.metadata?.annotations?.[nodeIdAnnotation] !== undefined;
-    // a deleted Node takes its CSINode with it, and the kubelet registers a new one
+    // deleting a Node also deletes its CSINode, so publish the drivers again once the kubelet has recreated the Node
     if (node.metadata?.uid !== this.#nodeUid && this.#drivers.size > 0) this.#isUnpublished = true;
     this.#nodeUid = node.metadata?.uid;
     for (const [path, stamp] of sockets) if (!this.#drivers.has(path)) await this.#register(path, stamp);
