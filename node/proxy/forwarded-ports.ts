@@ -5,7 +5,8 @@
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { chooseEndpoints } from './choose-endpoints.ts';
-import { endpointPlaces, type Family, type NodeView } from './endpoint-places.ts';
+import { endpointPlaces, type Family } from './endpoint-places.ts';
+import type { ProxyView } from './nftables/service-rules.ts';
 import { addressesOf, isProxied } from './service-addresses.ts';
 
 export interface Target {
@@ -27,7 +28,7 @@ export function forwardedPorts(
   service: Service,
   slices: readonly EndpointSlice[],
   family: Family,
-  view: NodeView,
+  view: ProxyView,
 ): ForwardedPort[] {
   if (!isProxied(service)) return [];
   const { spec } = service;
@@ -42,8 +43,9 @@ export function forwardedPorts(
       const isAffine = spec?.sessionAffinity === 'ClientIP';
       return [{ protocol, host, port: own, targets, isAffine }];
     };
+    const isAnswered = chosen.cluster.length === 0 && view.answeredElsewhere?.includes(cluster ?? '') === true;
     return [
-      ...(cluster === undefined ? [] : at(cluster, port.port, spec?.internalTrafficPolicy)),
+      ...(cluster === undefined || isAnswered ? [] : at(cluster, port.port, spec?.internalTrafficPolicy)),
       ...[...external, ...balancers].flatMap((host) => at(host, port.port, spec?.externalTrafficPolicy)),
       ...(port.nodePort ? at(anyHost[family], port.nodePort, spec?.externalTrafficPolicy) : []),
     ];

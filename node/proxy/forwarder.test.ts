@@ -5,6 +5,7 @@ import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { freePort } from '../../testing/ports.ts';
+import { forwardedPorts } from './forwarded-ports.ts';
 import { Forwarder } from './forwarder.ts';
 import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
@@ -68,4 +69,17 @@ void t.test('the node port of a dual-stack Service opens for both families', asy
     view: { isSimulated: () => false },
   } as never);
   t.notMatch(errors.join(), 'EADDRINUSE');
+});
+
+void t.test('the built-in nameserver keeps its cluster IP while CoreDNS has no endpoints', (t) => {
+  const ports = [{ port: 53, protocol: 'UDP' }];
+  const view = { nodeName: 'n', zone: '', podCidrs: [], isSimulated: () => false, answeredElsewhere: ['10.96.0.10'] };
+  const hostsOf = (clusterIP: string, ...podIps: string[]): string[] => {
+    const slice = { addressType: 'IPv4', ports, endpoints: podIps.map((ip) => ({ addresses: [ip] })) };
+    return forwardedPorts({ spec: { clusterIP, ports } }, [slice], 'IPv4', view).map(({ host }) => host);
+  };
+  t.strictSame(hostsOf('10.96.0.10'), []);
+  t.strictSame(hostsOf('10.96.0.10', '10.244.1.3'), ['10.96.0.10']);
+  t.strictSame(hostsOf('10.96.0.11'), ['10.96.0.11'], 'other Services without endpoints refuse connections');
+  t.end();
 });
