@@ -6,7 +6,7 @@ import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
 import { KubeletActivity } from './activity.ts';
-import { probeMetrics } from './kubelet-metrics.ts';
+import { kubeletMetrics, probeMetrics } from './kubelet-metrics.ts';
 
 void t.test('a container’s exit is counted once', (t) => {
   const activity = new KubeletActivity(systemClock);
@@ -31,6 +31,26 @@ void t.test('a probe that outlasts its pod leaves no counter', async (t) => {
   activity.probes.delete('u');
   await probing;
   t.equal(activity.probes.size, 0);
+});
+
+void t.test('a claim that several pods mount has one series', (t) => {
+  const podWith = (name: string, namespace: string) => ({
+    podRef: { name, namespace, uid: name },
+    startTime: '',
+    containers: [],
+    volume: [{ name: 'v', time: '', usedBytes: 7, pvcRef: { name: 'data', namespace } }],
+  });
+  const summary = {
+    node: { nodeName: 'n', startTime: '' },
+    pods: [podWith('a', 'x'), podWith('b', 'x'), podWith('c', 'y')],
+  };
+  const activity = new KubeletActivity(systemClock);
+  const text = kubeletMetrics({ nodeName: 'n', clock: systemClock, activity, pods: [], summary });
+  t.strictSame(text.match(/(?<=^kubelet_volume_stats_used_bytes).*/gm), [
+    '{namespace="x",persistentvolumeclaim="data"} 7',
+    '{namespace="y",persistentvolumeclaim="data"} 7',
+  ]);
+  t.end();
 });
 
 for (const seed of [1, 2]) {

@@ -46,7 +46,9 @@ const volumeColumns = [
 
 /** Returns the metrics of PVC-backed volumes. As in Kubernetes, other volumes have no metrics. */
 function volumesText(volumes: readonly VolumeStats[]): string {
-  const claimed = volumes.flatMap((volume) =>
+  // several pods may mount the same claim, but each series may occur only once
+  const byClaim = new Map(volumes.map((volume) => [`${volume.pvcRef?.namespace}/${volume.pvcRef?.name}`, volume]));
+  const claimed = [...byClaim.values()].flatMap((volume) =>
     volume.pvcRef
       ? [
           {
