@@ -136,7 +136,7 @@ export class Cluster {
   async stop(names: readonly string[] = everyComponent(this.layout).reverse(), graceMs?: number): Promise<void> {
     const processes = names.filter((name) => !this.#halt(name, 'stopped'));
     if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
-    if (processes.includes(fleetName)) rmSync(haltsFile(this.layout), { force: true }); // all nodes start with it again
+    if (processes.includes(fleetName)) rmSync(haltsFile(this.layout), { force: true }); // a new fleet runs all nodes
   }
 
   /**

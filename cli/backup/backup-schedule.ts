@@ -133,8 +133,8 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
 }
 
 /**
- * Throws if `home` is gone. A schedule creates its directory again, but not the folder around it: that may be a project
- * that was moved, and the user would not find the backups.
+ * Throws if `home` is gone. A schedule recreates a missing backup directory, but not its parent, `home`. The parent may
+ * be a project that has moved, and the user would not look for backups in the old place.
  */
 function requireHome(home: string): void {
   if (!isMissing(home)) return;

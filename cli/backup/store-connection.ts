@@ -96,7 +96,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   return localAddress(layout, given, user);
 }
 
-/** Throws if `--cert` and `--key` are no pair. Returns a warning if etcdctl would call another store. */
+/** Throws if `--cert` and `--key` do not match. Returns a warning if ETCDCTL_ENDPOINTS names another store. */
 export function checkAddress(
   { endpoints, tls }: StoreAddress,
   options: StoreOptions,

@@ -143,7 +143,7 @@ export async function down(dataDir: string): Promise<void> {
     noteStarted(layout); // the command that started the replicas may have died before it recorded their start
     print(`${layout.config.name} stopped; its data is kept in ${layout.dataDir}`);
   };
-  // root only stops a user's cluster, because `changeCluster` may also write files
+  // root skips `changeCluster` on another user's cluster, because it could leave files there that root owns
   const stopping = isRootOnUsersCluster(dataDir)
     ? withClusterLock(dataDir, () => stopAll(loadState(dataDir)))
     : changeCluster(dataDir, stopAll);

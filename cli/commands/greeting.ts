@@ -31,7 +31,7 @@ export function keptVariablesLines(kept: NodeJS.ProcessEnv | undefined, environm
   return ['The cluster keeps its original OTEL_ variables. To change them, run `kuorum down` and `kuorum up`'];
 }
 
-/** Returns lines that say where a new balancer sends logs, because a variable can enable the export unnoticed. */
+/** Says where a newly started balancer exports logs. An OTEL_ variable may have enabled the export unnoticed. */
 function destinationLines(otlp: ClusterConfig['otlp'], environment: NodeJS.ProcessEnv): string[] {
   try {
     const settings = exportSettingsOf(otlp, environment);

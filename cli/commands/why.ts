@@ -117,7 +117,7 @@ async function ownProblems(
   const problems = replicaProblems(
     balancer === 'stopped' ? replicas.map((each) => ({ repair: 'kuorum up', ...each })) : replicas,
   );
-  // without a majority, the remaining API servers let the list of each kind wait until it times out
+  // without a majority, every list request to the remaining API servers would hang until its timeout
   if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));
   const causes = new Set(status.replicas.flatMap((replica) => replica.problems));

@@ -175,7 +175,8 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   const notes = await checkFlagNames(layout, options);
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': ownAuthorizers(flags) });
-  // a new cluster's own keys do not exist yet, and half of the kubelet client's pair may be the cluster's
+  // Skip flags that rely on the cluster's keys, which a new cluster lacks. Always skip --kubelet-client-*: the user may
+  // set only the certificate or the key, and leave the other to the cluster.
   const skipped = existsSync(layout.pkiDir) ? /^--kubelet-client-/ : /^--(service-account|kubelet)-/;
   const userArgs = argsOf(flags).filter((arg) => !skipped.test(arg));
   const log: Log = { ...silentLog, warn: (fields, text) => void notes.push(noteOf({ fields, text })) };

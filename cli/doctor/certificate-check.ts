@@ -36,7 +36,7 @@ const renewalOf = ({ replicas }: Layout): string =>
 const othersMay = (bit: number, path: string): boolean =>
   ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & bit) !== 0;
 
-/** Returns the admin credentials that other users can read. A closed data folder protects all files in it. */
+/** Returns the admin credentials that other users can read. Returns none if they cannot enter the data folder. */
 const exposedSecrets = ({ dataDir }: Layout): string[] =>
   othersMay(constants.S_IXOTH, dataDir)
     ? ['pki/ca.key', 'kubeconfig'].filter((file) => othersMay(constants.S_IROTH, join(dataDir, file)))

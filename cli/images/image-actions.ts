@@ -153,7 +153,7 @@ export async function list(output: string | undefined): Promise<void> {
 /** `kuorum image remove` */
 export async function remove(references: readonly string[]): Promise<void> {
   await withStore(async (store) => {
-    // find all images first, because a removal also takes the other names of an image
+    // find all images first, because removing one also removes its other names, which later arguments may use
     const images = await Promise.all(references.map((reference) => store.find(reference)));
     for (const [i, image] of images.entries()) {
       if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);

@@ -222,7 +222,7 @@ const dayOf = ({ atMs }: DatedChange): string => new Date(atMs).toISOString().sl
 
 /**
  * Converts a time of day to a timestamp on the day of the newest change. Uses the previous day instead if the
- * recording goes back to that time of it.
+ * recording had already begun at that time on the previous day.
  */
 function onRecordedDay(clock: string, dated: readonly DatedChange[]): number {
   // A cluster may be days old, but the moments before its last compaction cannot be opened.

@@ -48,7 +48,7 @@ function leaveDeletedFolder(): void {
 
 /**
  * Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. A node with
- * its own namespaces also ends if its folder was deleted, because only new namespaces can mount a new one.
+ * its own namespaces also ends if the node's folder was deleted, because mounting a new folder needs new namespaces.
  */
 function folderGuard(layout: Layout, realNode?: NodePlace): Part {
   let cancel = (): void => {};

@@ -76,7 +76,7 @@ export function checkLinkPort({ port }: MachineChoices, config: ClusterConfig): 
   );
 }
 
-/** Applies --port and --address to a machine that has joined. If they are new, the link is left stopped. */
+/** Applies --port and --address to a machine that has joined. If they have changed, stops the link process. */
 export async function changeListening(layout: Layout, choices: MachineChoices): Promise<void> {
   const path = addressFileOf(layout.dataDir);
   const known = readAddressFile(path);

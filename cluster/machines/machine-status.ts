@@ -44,7 +44,7 @@ const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
 const byNumber = (a: ReplicaStatus | NodeStatus, b: ReplicaStatus | NodeStatus): number =>
   a.name.localeCompare(b.name, 'en', { numeric: true });
 
-/** Warns of refused copies. Skips a copy that has since replaced its original: a reset would delete the member. */
+/** Warns of refused clones of machines. Skips a clone that has replaced its original, as it must not be reset. */
 function copyWarnings(reports: Reports, hostsOf: (machine: string) => readonly string[]): string[] {
   const copies = [...reports.values()]
     .flatMap((asked) => answerOf(asked)?.facts?.copies ?? [])

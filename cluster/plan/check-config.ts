@@ -32,7 +32,7 @@ function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
   } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
 }
 
-/** Reports an edit inside the kubelets' file. The plan reports changes of the keys in cluster.yaml. */
+/** Reports if the content of the `nodes.kubeletConfig` file has changed. plan.ts reports edits of cluster.yaml. */
 function checkKubeletFile(config: ClusterConfig, existing: Layout, say: ReportProgress): void {
   const file = config.nodes.kubeletConfig;
   if (file === '' || file !== existing.config.nodes.kubeletConfig) return;

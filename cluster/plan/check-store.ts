@@ -35,7 +35,7 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
     throw new UserError('store.certFile and store.keyFile must be used together');
 }
 
-/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, and for kine. */
+/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, or if it is kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   try {
     const answer = await askEtcd(config, async (client) =>

@@ -34,7 +34,7 @@ export interface StoreMember {
 export interface ObservedMembers {
   /** the member list, as confirmed by a quorum of the store */
   readonly members: readonly StoreMember[];
-  /** each member's status, by name. Members that other tools have added are not queried, and have no entry */
+  /** each member's status, by name. Members that other tools have added have the state `not asked` */
   readonly views: Readonly<Record<string, RemoteResult<MemberView>>>;
   /** the replicas that are joining, leaving or removed. For other machines, only the leaving ones are listed */
   readonly roles: ReplicaRoles;

@@ -119,7 +119,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const missing = missingDnsService(config);
   const warnings = missing === undefined ? [] : [`Warning: ${missing.what}. ${missing.next}`];
   warnings.push(...unusedReplicasNotes(existing, options));
-  // a file that -f names, now or at the last start, is what the user means
+  // warn of misnamed files only if the user has not chosen a file with -f, now or at the last start
   if (options.file === undefined && file === place.file && fileIn('.') === undefined)
     warnings.push(...misnamedFileNotes());
   if (file === undefined) {

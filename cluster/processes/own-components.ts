@@ -16,7 +16,7 @@ export const ownComponents = (layout: Layout): string[] => [
   ...(hasRouter(layout) ? [routerName] : []),
 ];
 
-/** Returns the internal name of a component that a user has named. Its error also offers `otherChoices`. */
+/** Returns the internal name of the component `text`. If unknown, the error also lists `otherChoices`. */
 export function knownComponent(layout: Layout, text: string, otherChoices: readonly string[] = []): string {
   const name = releasedName(text);
   const components = ownComponents(layout);

@@ -48,7 +48,7 @@ function clusterOf(pid: number): string | undefined {
     const log = readlinkSync(stdout);
     const [, cluster, deleted] = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?( \(deleted\))?$/.exec(log) ?? [];
     if (cluster === undefined) return undefined;
-    // in a container, the same path may be another cluster's
+    // compare the files, because for a process in a container, this path may name another cluster's log
     if (deleted === undefined) return isSameFile(log, stdout) ? cluster : undefined;
     // a folder that is newer than the log belongs to a later cluster
     const isLater = statSync(cluster).birthtimeMs > statSync(stdout).birthtimeMs;

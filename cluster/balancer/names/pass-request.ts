@@ -24,7 +24,7 @@ const hopByHopHeaders = new Set([
 function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, string][] {
   const named = (headers.connection ?? '').toLowerCase().split(',');
   const dropped = new Set([...hopByHopHeaders, ...named.map((name) => name.trim())]);
-  // the chunks decide a body's length (RFC 9112, 6.3)
+  // Transfer-Encoding overrides Content-Length (RFC 9112, 6.3)
   if (headers['transfer-encoding'] !== undefined) dropped.add('content-length');
   const pairs = rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] ?? '']] : [],

@@ -45,7 +45,7 @@ function isHeader([name, value]: Pair): boolean {
 /** In `otlp.headers`, a comma ends a value only if `name=` or nothing follows it. */
 const headerSeparator = /,(?=\s*(?:[\w.-]+\s*=|$))/;
 
-/** Reads `key=value` items with percent-encoded values. Adds a note if it leaves out an entry of `source`. */
+/** Reads `key=value` items with percent-encoded values. Skips invalid items, with a note that names `source`. */
 function pairsIn(
   source: string,
   items: readonly string[] | undefined,

@@ -57,7 +57,7 @@ export interface ClusterStatus {
   readonly fleet?: ProcessStatus;
   /** the holder of each controller's Lease, or '' if there is none; null if the API does not answer */
   readonly leaders: Readonly<Record<string, string>> | null;
-  /** the controllers' Leases that block the replicas; absent if there are none */
+  /** the control loops that cannot run, because their Lease is abandoned; absent if there are none */
   readonly stalled?: readonly StalledLoop[];
   readonly lastLeaderChange: LeaderChange | null;
   /** the image pulls in progress for this user's clusters */
@@ -191,8 +191,8 @@ function withReplicaName(error: string, { members }: MemberDescription): string 
 }
 
 /**
- * A member that the leader does not know never gets a message. That happens if a majority is put back from copies that
- * were made before the member joined.
+ * Reports a member that is missing from the leader's member list, and so never hears from the leader. This happens if a
+ * majority of the replicas is restored from copies that were made before the member joined.
  */
 async function unknownToLeader(layout: Layout, name: string, own: MemberDescription): Promise<ReplicaStatus['damage']> {
   const leader = own.leader === '' ? await leadingMember(layout) : undefined;

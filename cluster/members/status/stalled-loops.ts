@@ -47,7 +47,7 @@ async function denialOf(client: Requester, { name, text, ...resourceAttributes }
   const review = await client
     .request<SubjectAccessReview>('POST', path, { spec }, timeoutSignal(askTimeoutMs))
     .catch(() => undefined);
-  // RBAC never sets `denied`; a restart would not change the verdict of a webhook
+  // RBAC never sets `denied`, so that verdict comes from a webhook, and the advised restart would not help
   if (review?.status === undefined || review.status.allowed || review.status.denied === true) return [];
   const why = `no role allows ${spec.user} to ${text}. A restart restores the default roles and bindings`;
   return [{ name, why, repair: 'kuorum down && kuorum up' }];

@@ -18,7 +18,8 @@ export async function copyRestoredVolumes(
   layout: Layout,
   copied: (from: string, ms: number) => void,
 ): Promise<void> {
-  // the first start has copied them. Now, other folders may hold the live volumes of machines that share this disk
+  // A multi-machine cluster copied its volumes at its first start, before any machine joined. A volume outside this
+  // data folder may now be in use by another machine that shares this disk.
   if (layout.config.machines !== undefined) return;
   const folder = layout.volumesDir;
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {

@@ -14,7 +14,7 @@ import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
 
-/** While a node stays unready, we try a write this often. */
+/** While a node stays unready, we test this often whether an alarm or admission refuses its writes. */
 const writePauseMs = 5000;
 
 /** A webhook may run in a pod that is still starting, so it may be down for this long. */

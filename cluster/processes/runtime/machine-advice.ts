@@ -45,7 +45,7 @@ export const thisMachine: MachineFacts = {
 const install = (packages: readonly string[], { exists, isRoot }: MachineFacts): string =>
   `Run \`${installCommand(packages.join(' '), exists, isRoot)}\``;
 
-/** With sudo, commands refuse to run a user's cluster. */
+/** The advice mentions a separate cluster, because commands refuse to start a user's cluster with sudo. */
 export const sudoAdvice = 'Run Kuorum with `sudo` (root needs a cluster of its own)';
 
 const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgroup/cgroup.controllers');

@@ -19,7 +19,7 @@ export interface RefusedRules {
   readonly reason: string;
 }
 
-/** This machine's support for containers, as `kuorum doctor` has tested it in a temporary node (the trial node). */
+/** This machine's support for containers, as `up` and `doctor` test it in a temporary node (the trial node). */
 export interface TrialReport {
   /** why the layers of an image cannot be mounted */
   readonly layersError?: string | undefined;

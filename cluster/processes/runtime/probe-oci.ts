@@ -44,7 +44,7 @@ function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   if (known !== undefined) return known;
   const trial = trialInNode(families);
   trials.set(key, trial);
-  // a failure may be temporary, and the balancer restarts nodes for as long as the cluster runs
+  // cache a failure only briefly: it may be temporary, and the long-lived balancer process also starts nodes
   const forgetSoon = (): unknown => startTimer(failureKeptMs, () => trials.delete(key), false);
   trial.then(({ runtime }) => runtime ?? forgetSoon(), forgetSoon);
   return trial;

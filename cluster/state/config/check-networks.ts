@@ -98,7 +98,7 @@ export function checkNetworks({ network, nodes }: Networks): void {
   }
   for (const [key, ranges] of Object.entries({ serviceCidr, podCidr, nodeCidr })) {
     for (const { range, name } of Object.values(notForClusters)) {
-      // the API refuses link-local endpoints, but such cluster IPs work
+      // the API refuses link-local addresses for endpoints, but accepts them as cluster IPs of Services
       if (!overlap(ranges, range) || (key === 'serviceCidr' && range === notForClusters.linksIpv4.range)) continue;
       throw new UserError(`network.${key} (${ranges}) overlaps ${range}, ${name}. Choose another range`);
     }

@@ -28,7 +28,7 @@ function ownerOf(path: string): number | undefined {
 
 const userName = (uid: number): string => userNameIn(textOrEmpty('/etc/passwd'), uid) ?? `user ${uid}`;
 
-/** Some file systems give all files one owner, such as NFS with root_squash or a folder shared with a VM. */
+/** Returns the uid that new files get. On NFS with root_squash or a folder shared with a VM, it may not be ours. */
 function ownerOfNewFiles(folder: string): number | undefined {
   try {
     const probe = mkdtempSync(join(folder, '.kuorum-owner-'));
