@@ -131,3 +131,15 @@ void t.test('a history escapes control characters in names and fields', async (t
   const role = (value: number) => ({ kind: 'Role', metadata: { name: 'a\u001b[2J' }, 'b\n': value });
   t.equal(linesOf(role(1), role(2))[1], String.raw`Role a\u001b[2J changed: b\u000a`);
 });
+
+void t.test('a revision after the last change is reported like a late time', async (t) => {
+  const store = createdAt([startMs, startMs + 4000]);
+  const late: [string, number][] = [];
+  for (const moment of ['1', '2', '99999']) {
+    t.equal(
+      revisionAt(changesIn(store), moment, (lastMs) => late.push([moment, lastMs])),
+      Number(moment),
+    );
+  }
+  t.strictSame(late, [['99999', startMs + 4000]]);
+});

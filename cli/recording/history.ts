@@ -197,7 +197,7 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
 /**
  * Returns the revision for `--at`. The value is a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`,
  * which selects the last change up to that time. A time without a zone is in UTC. Undefined if the value is neither, or
- * is earlier than all changes. Throws a UserError if a time needs a date. If the time is later than all changes,
+ * is earlier than all changes. Throws a UserError if a time needs a date. If the value is later than all changes,
  * `onLate` gets the time of the last one.
  */
 export function revisionAt(
@@ -205,7 +205,11 @@ export function revisionAt(
   moment: string,
   onLate?: (lastMs: number) => void,
 ): number | undefined {
-  if (/^\d+$/.test(moment)) return Number(moment);
+  if (/^\d+$/.test(moment)) {
+    const last = datedChanges(changes).at(-1);
+    if (last !== undefined && Number(moment) > last.revision) onLate?.(last.atMs);
+    return Number(moment);
+  }
   const isClock = /^\d\d:\d\d:\d\d$/.test(moment);
   const givenMs = Date.parse(/^\d{4}-\d\d-\d\d[T ][\d:.]+$/.test(moment) ? `${moment}Z` : moment);
   const day = /^\d{4}-\d\d-\d\d/.exec(moment)?.[0];
