@@ -56,3 +56,11 @@ void t.test('a recovery is refused if another machine could not be asked or has 
   t.match(recover('A B C -w', 'b:damaged'), /b is reachable but has no majority\n {2}c does not answer \(timeout\)/);
   t.end();
 });
+
+void t.test('the advice to run `kuorum up` says "here" for the local machine', async (t) => {
+  const table = tableOf('A B C');
+  const textOnC = (answers: string): string => lossesText(table, reportsOf(table, answers), 'c');
+  t.match(textOnC(`${serve('ab')} c:stopped`), /replicas of c with `kuorum up` here$/);
+  t.match(textOnC('a:waits b:stopped c:stopped'), /replicas of b, c with `kuorum up` here and on b$/);
+  t.match(textOnC(`${serve('ac')} b:stopped`), /replicas of b with `kuorum up` there$/);
+});

@@ -119,7 +119,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     lastLeaderChange: lastChangeOf(replicas),
     link,
     machines,
-    losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
+    losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports, known.own),
     warnings: [...rivals, ...copyWarnings(reports, hostsOf), ...disagreements(table.machines, reports)],
   };
 }

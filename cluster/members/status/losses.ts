@@ -16,11 +16,17 @@ export function newestTable(own: MachineTable, reports: Reports): MachineTable {
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(', ');
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
+function placeText(machines: readonly Machine[], ownKey: string | undefined): string {
+  const others = machines.filter(({ key }) => key !== ownKey);
+  if (others.length === machines.length) return 'there';
+  return others.length === 0 ? 'here' : `here and on ${namesOf(others)}`;
+}
+
 /**
  * Describes which machine failures the store can survive now. `reports` includes this machine's report. A machine that
- * does not answer may still be working.
+ * does not answer may still be working. `ownKey` identifies this machine.
  */
-export function lossesText({ machines }: MachineTable, reports: Reports): string {
+export function lossesText({ machines }: MachineTable, reports: Reports, ownKey?: string): string {
   const voting = machines.filter(isVoting);
   const replicasOf = ({ key }: Machine) => answerOf(reports.get(key))?.replicas;
   const votesOf = (machine: Machine): number =>
@@ -30,7 +36,7 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   const leftAfter = (lost: number): number => sum(working.slice(lost).map(votesOf));
   const silent = voting.filter((machine) => replicasOf(machine) === undefined);
   const down = voting.filter((machine) => votesOf(machine) < machine.replicas.length);
-  const bringBack = `Bring back the replicas of ${namesOf(down)} with \`kuorum up\` there`;
+  const bringBack = `Bring back the replicas of ${namesOf(down)} with \`kuorum up\` ${placeText(down, ownKey)}`;
   // a leader that has just lost its majority still calls itself the leader
   const serves = machines.some((machine) =>
     replicasOf(machine)?.some(({ role, apiReady }) => apiReady || (role === 'leader' && leftAfter(0) >= majority)),
