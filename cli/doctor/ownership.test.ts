@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import t from 'tap';
 import { findingText } from '../../base/system/finding.ts';
 import { Cluster, changeCluster, withClusterFolder, withRun } from '../../cluster/cluster.ts';
-import { dataDirOf, loadState, originOf, parseClusterConfig, refuseRoot, saveState } from '../../cluster/files.ts';
+import {
+  dataDirOf,
+  hasLostProject,
+  loadState,
+  originOf,
+  parseClusterConfig,
+  refuseRoot,
+  saveState,
+} from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { writeKubeconfig } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
@@ -130,4 +138,25 @@ void t.test('one command protects world-readable keys and the kubeconfig', async
   t.equal(text, 'world-readable: pki/ca.key, kubeconfig');
   execFileSync('sh', ['-c', mend]);
   t.strictSame([fs.statSync(layout.dataDir).mode & 0o777, checkCertificates(layout).state], [0o700, 'ok']);
+});
+
+void t.test("a copied data folder starts although its project is in another user's folder", needsRoot, async (t) => {
+  const links = join(root, 'private', '.kuorum');
+  linkTo(newCluster('original').dataDir, links);
+  fs.chmodSync(join(root, 'private'), 0o700);
+  const { dataDir } = newCluster('copy');
+  fs.writeFileSync(join(dataDir, 'origin.json'), JSON.stringify({ links }));
+  giveToUser(dataDir);
+  t.match(
+    errorOfUser(() => hasLostProject(dataDir)),
+    /EACCES/,
+    '`prune` must not take the project for gone',
+  );
+  process.seteuid!(user);
+  await withClusterFolder(
+    { folder: dataDir, isDefault: false },
+    async () => {},
+    () => {},
+  ).finally(() => process.seteuid!(0));
+  t.strictSame(originOf(dataDir), {});
 });

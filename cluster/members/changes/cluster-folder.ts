@@ -19,7 +19,7 @@ import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } fr
 import { hasLostProject, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
-import { refuseRoot } from '../../state/folders/cluster-owner.ts';
+import { isDenied, refuseRoot } from '../../state/folders/cluster-owner.ts';
 
 /**
  * True if the cluster's data belongs directly in `.kuorum`, which normally holds only symlinks to the data. This
@@ -69,6 +69,16 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
   await changeCluster(from, copy, say);
 }
 
+/** Like `hasLostProject`, but also true if access to the project is denied, as for a copy of another user's data. */
+function isProjectUnreachable(dataDir: string): boolean {
+  try {
+    return hasLostProject(dataDir);
+  } catch (error) {
+    if (isDenied(error)) return true;
+    throw error;
+  }
+}
+
 /** Also true if a cluster has lost its cluster.json. */
 const hasData = (dataDir: string): boolean =>
   hasCluster(dataDir) ||
@@ -101,8 +111,8 @@ export async function withClusterFolder<T>(
       if (isLinked) {
         linkTo(dataDir, folder);
         noteOrigin(dataDir, { links: realpathSync(folder) });
-        // the project folder was deleted or moved, but the cluster is still in use, so forget that folder
-      } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined });
+        // the project folder is gone or inaccessible, but the cluster is still in use, so forget that folder
+      } else if (isProjectUnreachable(dataDir)) noteOrigin(dataDir, { links: undefined });
       return await work(dataDir);
     } finally {
       if (isLinked && hasCluster(dataDir)) linkTo(dataDir, folder);
