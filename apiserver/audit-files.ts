@@ -13,7 +13,7 @@ import type { AuditSink } from './audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from './audit/batching-sink.ts';
 import type { FileSink } from './audit/file-sink.ts';
 
-/** A group such as `apps/v1` matches no request. */
+/** Warns of invalid group names such as `apps/v1`, because they match no request. */
 function warnOfInvalidGroups(document: unknown, warn: WarnOfField): void {
   const { rules = [] } = decodeShape(document, auditPolicyShape);
   for (const [i, { resources = [] }] of rules.entries()) {

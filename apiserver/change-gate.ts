@@ -39,7 +39,7 @@ const newRestoreConflict = (): StatusError =>
   new StatusError(409, 'Conflict', 'a snapshot is being restored; read the object again and retry');
 
 /**
- * Refuses writes while a snapshot is restored. Kuorum's own clients stay refused until they have seen all of it.
+ * Refuses writes while a snapshot is restored. Kuorum's own clients are refused until they have seen the whole restore.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
  *     close            new writes get 409; single writes in flight may finish, but a deletecollection is aborted

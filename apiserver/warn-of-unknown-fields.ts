@@ -3,8 +3,8 @@ import type { Shape } from '../base/json-shape.ts';
 import type { Log } from '../base/log.ts';
 
 /**
- * Logs the fields that `shape` lacks. Kubernetes refuses them, but earlier releases accepted them. Call it after the
- * file's reader, because a typo such as `{secret:abc}` in an invalid file puts a secret into a field name.
+ * Logs the fields that `shape` lacks. Kubernetes refuses them, but earlier releases accepted them. Call it only once
+ * the file has passed validation, because a typo such as `{secret:abc}` puts a secret into a field name.
  */
 export function warnOfUnknownFields(flag: string, document: unknown, shape: Shape, log: Log): void {
   for (const field of unknownFields(document, shape)) {

@@ -98,7 +98,7 @@ const namespaceMatches = async (
 /** True if the new or the old object matches. */
 const objectMatches = (selector: LabelSelector | undefined, { operation, object, old }: AdmissionRequest): boolean => {
   if (isEmptySelector(selector)) return true;
-  // The options of a connection cannot have labels, so even `NotIn` does not select them.
+  // The object of a CONNECT request, such as PodExecOptions, has no metadata, so even `NotIn` does not select it.
   if (operation === 'CONNECT') return false;
   const matcher = matcherOfSelector(selector);
   const matches = (one: KubeObject | undefined): boolean =>

@@ -83,7 +83,7 @@ function requiredClaimsOf(rules: Rules, path: string): Map<string, string> {
   return claims;
 }
 
-/** Throws for an unknown policy. Unlike in Kubernetes, several audiences need none, as in earlier Kuorum releases. */
+/** Throws for an unknown policy. Kubernetes requires one for several audiences, but Kuorum has never done so. */
 function checkAudiencePolicy(policy: string | undefined, audienceCount: number, path: string): void {
   if (!policy || policy === 'MatchAny') return;
   const allowed = audienceCount > 1 ? 'MatchAny for multiple audiences' : 'empty or MatchAny for single audience';

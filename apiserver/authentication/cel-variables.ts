@@ -28,7 +28,7 @@ const schemas = {
   }),
 };
 
-/** Returns an environment that knows the variable's fields. `claims` has none, because each issuer has its own. */
+/** Returns an environment that knows the variable's fields. `claims` is untyped: its fields vary by issuer. */
 export function typedEnvironment(variable: Exclude<Variable, 'claims'>): Environment {
   const shape = shapeOf(schemas[variable], `kubernetes.${variable}`)!;
   return kubernetesEnvironment.withStructs(structsOf(shape)).withVariables({ [variable]: shape.type });

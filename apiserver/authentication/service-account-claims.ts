@@ -98,7 +98,7 @@ export async function legacyAccount(
     return undefined;
   const found = await store.get('', 'serviceaccounts', namespace, account.name);
   if (found?.metadata?.uid !== account.uid || found.metadata.deletionTimestamp !== undefined) return undefined;
-  // The use of an invalidated token counts too, so that the cleaner keeps a Secret that a client still needs.
+  // Record the use of an invalidated token too, so that the controller that deletes unused tokens keeps its Secret.
   await markTokenUsed(secret, store, nowMs);
   if (secret.metadata?.labels?.[invalidSinceLabel]) return undefined;
   return { namespace, serviceaccount: account };

@@ -113,7 +113,7 @@ export class StoredPolicySource implements PolicySource {
   async #isSeeded(): Promise<boolean> {
     const bindings = await this.#store.list(rbacGroup, 'clusterrolebindings');
     if (bindings.some((binding) => binding.metadata?.name === lastBinding)) return true;
-    // The cache may only lag behind our write. If the store lacks the binding too, a client has deleted it.
+    // The cache may not have our write yet. If the store lacks the binding too, a client has deleted it.
     return this.#isWritten && (await this.#store.get(rbacGroup, 'clusterrolebindings', '', lastBinding)) === undefined;
   }
 }

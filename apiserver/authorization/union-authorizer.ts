@@ -33,7 +33,7 @@ export class UnionAuthorizer implements Authorizer {
   readonly #authorizers: readonly Authorizer[];
   readonly #names: readonly string[] | undefined;
 
-  /** With `names`, each reason in that list begins with the name of its authorizer. */
+  /** With `names`, each of the listed reasons begins with the name of its authorizer. */
   constructor(authorizers: readonly Authorizer[], names?: readonly string[]) {
     this.#names = names;
     this.#authorizers = authorizers;

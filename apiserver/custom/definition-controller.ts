@@ -48,7 +48,7 @@ const othersOfGroup = (
 
 /**
  * Runs in every API server at once. That is safe, because a write fails if the CRD has changed since it was read.
- * The writes of a clean-up only check that it is still due.
+ * While it cleans up a deleted CRD, its writes only require that the CRD still has our finalizer.
  */
 export class DefinitionController {
   readonly #options: DefinitionControllerOptions;
@@ -119,7 +119,7 @@ export class DefinitionController {
     return again;
   }
 
-  /** Logs an error. Returns false if it only means that the definition has changed. */
+  /** Logs an error. Returns false instead if the error only means that the definition has changed or is gone. */
   #report({ metadata }: CustomResourceDefinition, error: unknown): boolean {
     if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return false;
     const text = 'could not update the status of a custom resource definition; trying again';
@@ -172,7 +172,7 @@ export class DefinitionController {
   }
 
   /**
-   * Sets the Terminating condition; 'False' also removes our finalizer. Other clients' updates do not hold this up.
+   * Sets the Terminating condition; 'False' also removes our finalizer. Retries after other clients' updates.
    * Throws a conflict if another server has finished the clean-up.
    */
   async #markTerminating(

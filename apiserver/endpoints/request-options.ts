@@ -111,7 +111,7 @@ export function versionOf(text: string): number | undefined {
   throw newBadRequest(`invalid resource version: resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
 }
 
-/** Matches the terms of a field selector that an object's outline can answer. */
+/** Matches the field selector terms that need only an object's outline (its metadata and `type`). */
 const outlineTerm = /^$|^(metadata\.name|metadata\.namespace|type)[=!]/;
 
 /** Returns a predicate for the query's label and field selectors; undefined if all objects match. */

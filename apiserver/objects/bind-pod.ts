@@ -21,7 +21,7 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   if (pod.metadata?.deletionTimestamp) throw refuse(`pod ${name} is being deleted, cannot be assigned to a host`);
   if (pod.spec?.nodeName) throw refuse(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   if (pod.spec?.schedulingGates?.length) throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);
-  // without the null that Go writes, the next writer of the status would seem to set `lastProbeTime`, and own it
+  // write `lastProbeTime: null` as Go does, or managedFields would assign that field to the next status writer
   const times = { lastProbeTime: null, lastTransitionTime: rfc3339(nowMs) };
   const scheduled = { type: 'PodScheduled', status: 'True', ...times } as unknown as PodCondition;
   const { nominatedNodeName: _, ...status } = pod.status ?? {};

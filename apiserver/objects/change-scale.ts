@@ -29,7 +29,7 @@ export function scaleOf(access: ScaleAccess<KubeObject>, object: KubeObject): Ku
   };
 }
 
-/** Marks a missing replica count, as in Kubernetes. In a Scale, an absent count already means 0. */
+/** Stands for a missing replica count, as in Kubernetes. Omitting the count from a Scale would mean 0. */
 const unsetReplicas = -(2 ** 31);
 
 function withReplicas(access: ScaleAccess<KubeObject>, object: KubeObject, scale: KubeObject): KubeObject {

@@ -22,7 +22,7 @@ export function manageFields(
   object.metadata = (managed as KubeObject).metadata;
 }
 
-/** Like `manageFields`, but asks the conversion webhook. If the webhook fails, fields are matched by name. */
+/** Like `manageFields`, but uses the CRD's conversion webhook, if any. If it fails, only `apiVersion` is converted. */
 export function manageConvertedFields(
   write: ObjectWrite,
   live: KubeObject | undefined,

@@ -18,7 +18,7 @@ export interface UpgradeOffer {
   take(): { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
 }
 
-/** Runs one write of a series. Rejects with 409 instead if a restore has run since the series began, or is running. */
+/** Runs one write of a series. Rejects with 409 if a snapshot restore is running or ran since the series began. */
 export type GatePass = (write: () => Promise<unknown>) => Promise<void>;
 
 export interface RequestContext {

@@ -5,7 +5,7 @@ import type { KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
-/** A larger batch would block the event loop for too long. A smaller one would take more calls of a webhook. */
+/** A larger batch would block the event loop for too long. A smaller one means more conversion webhook calls. */
 const batchBytes = 1024 * 1024;
 
 const isForThread = (kv: KeyValue, codec: ObjectCodec): codec is Required<ObjectCodec> =>

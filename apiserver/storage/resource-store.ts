@@ -40,7 +40,7 @@ export interface WriteDetails extends ReservedKeys {
 export interface Change extends WriteDetails {
   /** the object to write, or 'delete'. The current object is rewritten only if its stored form is outdated */
   readonly object: KubeObject | 'delete';
-  /** true for a dry run, which must pass the current object. That is then never rewritten */
+  /** true for a dry run. `object` must then be the current object, and is not rewritten even if it is outdated */
   readonly checksOnly?: boolean;
 }
 
@@ -226,8 +226,8 @@ export class ResourceStore {
   }
 
   /**
-   * True if the stored value uses an old encryption key or storage version, or differs from what its schema now makes
-   * of it. Even a no-op update rewrites such a value, so that old keys, versions and defaults can be retired.
+   * True if the stored value uses an old encryption key or storage version, or if its schema would now prune or default
+   * it. Even a no-op update rewrites such a value, so that old keys, versions and defaults can be retired.
    */
   async #isOutdated(current: CachedObject): Promise<boolean> {
     const { key, form } = current;

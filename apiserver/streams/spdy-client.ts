@@ -67,7 +67,7 @@ export class SpdyClient {
   }
 
   /**
-   * Closes the connection once the peer has read all frames, which its answer to a ping shows. A peer that saw the
+   * Closes the connection once the peer has read all frames, as its answer to our ping proves. A peer that saw the
    * close first would drop the frames that it has not handled yet.
    */
   closeWhenRead(): void {

@@ -137,7 +137,7 @@ export class Http1Requests {
     if (this.#intake.hasNoCredentials(arrival) || arrival.bodyBytes === 0) this.#answer(request, reply);
     else {
       const { raw } = request;
-      request.headers = { 'content-type': undefined }; // hides the header from fastify only: our handlers judge it
+      request.headers = { 'content-type': undefined }; // hides the header from fastify only: our handlers check it
       const cancel = systemClock.after(this.#options.bodyTimeoutMs, () => raw.socket.destroy());
       this.#uploads.set(raw, raw.socket.bytesRead);
       const forget = (): void => {

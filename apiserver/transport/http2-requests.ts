@@ -166,7 +166,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       outlet: stream,
       bodyBytes,
     };
-    // a client may leave the stream of a read open, so wait only for an announced body, or one that a pod may need
+    // clients may leave a GET's stream open, so wait for its body only if it has a Content-Length or is proxied
     const isBodiless = (method === 'GET' || method === 'HEAD') && !bodyBytes && parsed.info.subresource !== 'proxy';
     if (!endStream && !isBodiless && !this.#intake.hasNoCredentials(stream.arrival)) this.#beginBody(stream);
     else this.#answer(stream);

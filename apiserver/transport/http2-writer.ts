@@ -79,7 +79,7 @@ export class ResponseWriter extends FrameWriter<RequestStream> {
   }
 
   #done(stream: RequestStream): void {
-    // the HttpClient of JDK 17 ignores the reset, and reads no response until it has sent its whole body
+    // let the client send its whole body: JDK 17's HttpClient ignores RST_STREAM, and only then reads the response
     if (!stream.halfClosed) this.giveWindow(stream.id, 2 ** 30);
     this.excuse(stream);
     this.windows.forget(stream);

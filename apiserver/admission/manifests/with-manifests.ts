@@ -17,7 +17,7 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * True if the request skips the plugin's API objects, so that a broken policy or webhook cannot block the write that
+ * True if the request skips the policies or webhooks stored in the API, so a broken one cannot block the write that
  * fixes it. Policies do check webhook configurations, because administrators can always remove the policy.
  */
 const isExempt = ({ entry: { info } }: AdmissionRequest, plugin: ManifestPlugin): boolean =>

@@ -69,7 +69,7 @@ const invoke = async (
     const next = await inVersion(result.object, shown, request.entry);
     if (next.kind === request.entry.info.kind) fillDefaults(request.entry, next);
     replaceContents(request.object, next);
-    // As in Kubernetes, each mutation counts as a change, so an `IfNeeded` policy also runs again after its own.
+    // As in Kubernetes, each mutation counts as a change, so an `IfNeeded` policy triggers its own second run.
     request.reinvocation?.changed(pluginName);
   }
   return problem;

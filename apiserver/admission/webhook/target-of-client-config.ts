@@ -28,7 +28,7 @@ const resolveService = async (
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);
-  // Kubernetes calls the first cluster IP, so a webhook need not listen in the second family
+  // Kubernetes calls a dual-stack Service at its first cluster IP, so a webhook may listen only in that IP family
   const primary = slices.filter(({ addressType }) => addressType !== ipFamilies[1]);
   const ready = readyEndpoints(primary, servicePort.name ?? '');
   const endpoint = await callableEndpoint(ready, namespace, egress, systemRandom.below(ready.length || 1));

@@ -144,7 +144,7 @@ async function sendProtobuf(
 ): Promise<void> {
   const gvk = gvkOfObject(list);
   const slices = new Slices();
-  // join the items of each slice, because each part costs a write
+  // join the items of each time slice into one buffer, because each buffer costs a socket write
   const parts: Buffer[] = [];
   const encoded = [encodeMessage(list, gvk)];
   for (const item of items) {

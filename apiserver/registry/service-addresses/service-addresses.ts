@@ -185,7 +185,7 @@ export class ServiceAddresses implements Allocator {
   /** Checks the requested node ports and allocates the missing ones. Returns all node ports in `spec.ports`. */
   #settleNodePorts(service: Service, before: Service | undefined, taken: ReadonlySet<number>): Set<number> {
     const ports = service.spec?.ports ?? [];
-    // the Service's health check port is taken like that of any other Service
+    // `own` omits the Service's health check port, so `spec.ports` cannot reuse that port
     const own = new Set(before?.spec?.ports?.map(({ nodePort }) => nodePort));
     if (!allocatesNodePorts(service)) {
       // A LoadBalancer Service keeps the node ports that it sets explicitly. Other types lose all node ports.
