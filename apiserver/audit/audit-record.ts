@@ -59,7 +59,7 @@ function withoutManagedFields(object: unknown): unknown {
   return {
     ...rest,
     ...(metadata !== undefined && { metadata: bare }),
-    ...(Array.isArray(items) && { items: items.map(withoutManagedFields) }),
+    ...(items !== undefined && { items: Array.isArray(items) ? items.map(withoutManagedFields) : items }),
   };
 }
 
@@ -126,7 +126,7 @@ export class AuditRecord implements AuditTrail {
     if (!this.#wantsResponse && !isStatus) return;
     if (!/^application\/(json|yaml)/.test(contentType) && contentType !== protobufMediaType) return;
     const object = objectIn(body, contentType);
-    if (object?.kind === 'Status') this.#status = responseStatus(object, code);
+    if (object?.kind === 'Status' && object.apiVersion === 'v1') this.#status = responseStatus(object, code);
     if (this.#wantsResponse) this.#responseObject = object;
   }
 

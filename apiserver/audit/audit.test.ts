@@ -327,3 +327,16 @@ void t.test('a closing BatchingSink gives up after the first failed batch', asyn
   await sink.close();
   t.equal(attempts, 1);
 });
+
+void t.test('a custom object is not mistaken for a Status or a list', (t) => {
+  const sink = new MemorySink();
+  const ctx = fakeContext({ method: 'DELETE', info: { group: 'example.com', resource: 'statuses', verb: 'delete' } });
+  const policy = readAuditPolicy(policyOf([{ level: 'RequestResponse' }], { omitManagedFields: true }));
+  const record = new AuditRecord(ctx, policy(undefined, ctx.info), sink, () => 0);
+  const object = { apiVersion: 'example.com/v1', kind: 'Status', metadata: { name: 'a' }, items: { apples: 2 } };
+  record.answered(200, 'application/json', Buffer.from(JSON.stringify(object)));
+  record.stage('ResponseComplete');
+  t.strictSame(sink.events[0]?.['responseStatus'], { metadata: {}, code: 200 });
+  t.strictSame(sink.events[0]?.['responseObject'], object);
+  t.end();
+});
