@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { PodSpec } from '../../api/types/core-v1.ts';
 import { enablement } from './enablement.ts';
+import { readRuntimeConfig } from './runtime-config.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
 const beta = '/apis/resource.k8s.io/v1beta2/deviceclasses';
@@ -113,5 +114,12 @@ void t.test('settings such as api/alpha=false affect neither custom resources no
     t.ok(enables('metrics.k8s.io', 'v1beta1', 'pods'), key);
     t.equal(enables('apps', 'v1', 'deployments'), key === 'api/beta' || key === 'api/alpha', key);
   }
+  t.end();
+});
+
+void t.test('api/v1 names the core group, like v1', (t) => {
+  const enables = enablement({ runtimeConfig: readRuntimeConfig(['api/all=false', 'api/v1=true']) });
+  t.equal(enables('', 'v1', 'pods'), true);
+  t.equal(enables('apps', 'v1', 'deployments'), false);
   t.end();
 });
