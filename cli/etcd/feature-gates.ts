@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { goBoolean } from '../flags/go-values.ts';
+import { goBoolean } from '../../base/text/go-flag-values.ts';
 import { featureGates } from './foreign-flags.ts';
 
 /** Reads `A=true,B=false`. Throws a UserError for an unknown gate, or a value that Kuorum does not support. */

@@ -2,7 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import { FlagValues, readFlag } from '../flags/flags.ts';
 import type { Flag, FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
-import { goBoolean } from '../flags/go-values.ts';
+import { goBoolean } from '../../base/text/go-flag-values.ts';
 import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
 import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
 import { readConfigFile } from './config-file.ts';

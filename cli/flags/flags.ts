@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
-import { goBoolean, goInteger } from './go-values.ts';
+import { goBoolean, goInteger } from '../../base/text/go-flag-values.ts';
 
 /** One flag of a component. It has the same name and meaning as in Kubernetes or etcd. */
 export interface Flag {

@@ -16,10 +16,10 @@ import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
 import type { ClusterFolder } from '../../state/project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
-import { hasLostProject, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
+import { isProjectUnreachable, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
-import { isDenied, refuseRoot } from '../../state/folders/cluster-owner.ts';
+import { refuseRoot } from '../../state/folders/cluster-owner.ts';
 
 /**
  * True if the cluster's data belongs directly in `.kuorum`, which normally holds only symlinks to the data. This
@@ -56,7 +56,7 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     const to = freeDataDir(folder);
     await removeAsRoot([to]); // remove the remains of an interrupted copy
     makeFolderSync(to, 0o700);
-    const names = namesIn(from).filter((name) => /^(pki|node-volumes|replica-\d+|membership\.json)$/.test(name));
+    const names = namesIn(from).filter((name) => /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/.test(name));
     await copyAsRoot(
       names.map((name) => join(from, name)),
       to,
@@ -67,16 +67,6 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     say(`This project is a copy of ${dirname(original)}; it now has its own copy of the cluster`);
   };
   await changeCluster(from, copy, say);
-}
-
-/** Like `hasLostProject`, but also true if access to the project is denied, as for a copy of another user's data. */
-function isProjectUnreachable(dataDir: string): boolean {
-  try {
-    return hasLostProject(dataDir);
-  } catch (error) {
-    if (isDenied(error)) return true;
-    throw error;
-  }
 }
 
 /** Also true if a cluster has lost its cluster.json. */

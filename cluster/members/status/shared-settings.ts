@@ -9,6 +9,7 @@ import { valuesOf } from '../../state/config/config-values.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { readLinkFile } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
+import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import { hashOf } from '../../link/identity.ts';
 
 const ofAll = /^(timeouts\.|network\.(serviceCidr|podCidr|nodeCidr|proxy)$)/;
@@ -100,7 +101,7 @@ export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> 
 
 /** True if automatic reload is on, but the API servers have not loaded the file's current keys yet. */
 export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
-  if (layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] !== 'true') return false;
+  if (!goBoolean(layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] ?? '')) return false;
   const configured = await configuredKeys(layout.config);
   return configured !== undefined && !isDeepStrictEqual(configured, await keysInUse(layout));
 }

@@ -12,7 +12,7 @@ import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { isOfCluster } from '../layout/layout.ts';
-import { hasLostProject, originOf } from './origin.ts';
+import { isProjectUnreachable, originOf } from './origin.ts';
 
 const ignoreAll = '# The files of a Kuorum cluster\n*\n';
 
@@ -49,7 +49,7 @@ export function linkTo(dataDir: string, folder: string): void {
 /** Updates the symlinks in the project's `.kuorum`, because a command may have added files to `dataDir`. */
 export function renewLinks(dataDir: string): void {
   const { links } = originOf(dataDir);
-  if (links !== undefined && !hasLostProject(dataDir)) linkTo(dataDir, links);
+  if (links !== undefined && !isProjectUnreachable(dataDir)) linkTo(dataDir, links);
 }
 
 export function removeLinks(folder: string): void {

@@ -45,6 +45,16 @@ export function hasLostProject(dataDir: string): boolean {
   return links !== undefined && ![resolveDataDir(links), ...linkedFolders(links)].some((to) => isSameFile(to, dataDir));
 }
 
+/** Like `hasLostProject`, but also true if access to the project is denied, as for a copy of another user's data. */
+export function isProjectUnreachable(dataDir: string): boolean {
+  try {
+    return hasLostProject(dataDir);
+  } catch (error) {
+    if (isDenied(error)) return true;
+    throw error;
+  }
+}
+
 /** If `folder` is a copy of another `.kuorum` and so links to the same data, returns the path of the original. */
 export function originalOf(folder: string): string | undefined {
   const dataDir = resolveDataDir(folder);
