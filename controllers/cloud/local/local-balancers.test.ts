@@ -8,6 +8,7 @@ import { portId } from '../../../node/ports/plan-host-ports.ts';
 import { providerChecks } from '../provider-conformance.ts';
 import { balancerAddress, nodeAddress } from './addresses.ts';
 import { localProvider } from './local-provider.ts';
+import { nextPorts } from './open-ports.ts';
 
 const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
   metadata: { name, namespace: 'shop' },
@@ -79,6 +80,18 @@ void t.test('balancerAddress gives each Service its own address, and shares addr
   );
   t.equal(addressOf(service('new', [{ port: 80 }]), all), '127.25.43.58');
   t.throws(() => addressOf(service('new', [{ port: 80 }, { port: 81 }]), all), /no load balancer address is free/);
+  t.end();
+});
+
+void t.test('nextPorts tries each higher port once, and then gives up', (t) => {
+  const web = service('web', [{ port: 80 }]);
+  const tried: number[] = [];
+  let open = nextPorts(web, '127.25.43.51');
+  while (open?.[0] !== undefined && tried.length < 10) {
+    tried.push(open[0].listen.port);
+    open = nextPorts(web, '127.25.43.51', { [portId(open[0].listen)]: 'EADDRINUSE' }, open);
+  }
+  t.strictSame(tried, [80, 8080, 9080, 10_080, 20_080]);
   t.end();
 });
 

@@ -27,7 +27,10 @@ export function nextPorts(
   const next = ports.map((of): OpenPort | undefined => {
     const last = before.find((open) => open.of.port === of.port && open.of.protocol === of.protocol);
     if (last !== undefined && refused[portId(last.listen)] === undefined) return last;
-    const port = last === undefined ? of.port : highPorts(of.port).find((high) => high < 65_536 && !taken.has(high));
+    const port =
+      last === undefined
+        ? of.port
+        : highPorts(of.port).find((high) => high > last.listen.port && high < 65_536 && !taken.has(high));
     if (port === undefined) return undefined;
     const listen = { port, address, ...(of.protocol === 'UDP' && { protocol: 'UDP' as const }) };
     return { of, listen: { ...listen, to: { host: spec?.clusterIP ?? '', port: of.port } } };
