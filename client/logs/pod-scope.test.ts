@@ -13,3 +13,13 @@ void t.test('scopeOfObject knows the short names that the server lists', async (
   t.strictSame(await scopeOfObject(client, 'node', 'a,b=c', ''), { fieldSelector: 'spec.nodeName=a\\,b\\=c' });
   await t.rejects(scopeOfObject(client, 'rx', 'web', 'shop'), { message: 'the cluster has no resource type "rx"' });
 });
+
+void t.test('the scope of a CronJob includes only the pods of Jobs', async (t) => {
+  const client = { resource: () => ({ get: async () => ({}) }) } as unknown as KubeClient;
+  const { includes } = await scopeOfObject(client, 'cronjob', 'db', 'shop');
+  const includesPodOf = (apiVersion: string, kind: string): boolean | undefined =>
+    includes?.({ metadata: { ownerReferences: [{ apiVersion, kind, name: 'db-16', uid: 'u', controller: true }] } });
+  t.equal(includesPodOf('batch/v1', 'Job'), true);
+  t.equal(includesPodOf('apps/v1', 'StatefulSet'), false);
+  t.equal(includesPodOf('batch.volcano.sh/v1alpha1', 'Job'), false);
+});

@@ -6,6 +6,7 @@ import type { LabelSelector } from '../../api/types/meta-v1.ts';
 import { ifFound } from '../api-errors.ts';
 import { discoverResources } from '../discovery.ts';
 import {
+  apiVersionOf,
   cronJobs,
   daemonSets,
   deployments,
@@ -114,7 +115,11 @@ export async function scopeOfObject(
   const object = await client.resource<Selecting>(ref).get(name, namespace);
   if (ref === cronJobs) {
     const isOwn = (job: string): boolean => job.startsWith(`${name}-`) && /^\d+$/.test(job.slice(name.length + 1));
-    return { namespace, includes: (pod) => isOwn(controllerOf(pod)?.name ?? '') };
+    const includes = (pod: Pod): boolean => {
+      const owner = controllerOf(pod);
+      return owner?.apiVersion === apiVersionOf(jobs) && owner.kind === jobs.kind && isOwn(owner.name);
+    };
+    return { namespace, includes };
   }
   const labelSelector = selectorOf(object) ?? (await scaleSelector(client, ref, name, namespace));
   return { namespace, labelSelector };
