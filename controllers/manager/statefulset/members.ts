@@ -2,7 +2,8 @@ import { clone } from '../../../api/meta/clone.ts';
 import type { StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { PersistentVolumeClaim, Pod, PodTemplateSpec } from '../../../api/types/core-v1.ts';
 import type { OwnerReference } from '../../../api/types/meta-v1.ts';
-import { pods, statefulSets } from '../../../client/resources.ts';
+import { apiVersionOf, pods, statefulSets } from '../../../client/resources.ts';
+import type { ResourceRef } from '../../../client/types.ts';
 import { controllerRef } from '../claim.ts';
 import { podFromTemplate } from '../pod-from-template.ts';
 import { revisionLabel } from '../revision-history.ts';
@@ -48,13 +49,13 @@ export const memberClaims = (set: StatefulSet, ordinal: number): PersistentVolum
     return { metadata: { ...metadata, name, namespace: set.metadata?.namespace, labels }, spec };
   });
 
-const refersTo = (reference: OwnerReference, kind: string, name: string | undefined): boolean =>
-  reference.kind === kind && reference.name === name;
+const refersTo = (reference: OwnerReference, ref: ResourceRef, name: string | undefined): boolean =>
+  reference.apiVersion === apiVersionOf(ref) && reference.kind === ref.kind && reference.name === name;
 
 const ofSetOrPod =
   (set: StatefulSet, pod: Pod) =>
   (reference: OwnerReference): boolean =>
-    refersTo(reference, 'StatefulSet', set.metadata?.name) || refersTo(reference, 'Pod', pod.metadata?.name);
+    refersTo(reference, statefulSets, set.metadata?.name) || refersTo(reference, pods, pod.metadata?.name);
 
 /** True if the claim's controller is neither the set nor the pod. The retention policy ignores such a claim. */
 export const hasOtherController = (set: StatefulSet, pod: Pod, claim: PersistentVolumeClaim): boolean =>
@@ -96,4 +97,4 @@ export function claimOwners(
  */
 export const isStaleClaim = (claim: PersistentVolumeClaim, podName: string): boolean =>
   claim.metadata?.deletionTimestamp !== undefined ||
-  (claim.metadata?.ownerReferences ?? []).some((reference) => refersTo(reference, 'Pod', podName));
+  (claim.metadata?.ownerReferences ?? []).some((reference) => refersTo(reference, pods, podName));

@@ -104,7 +104,13 @@ void t.test('memberPod sets the pod’s name, host name and claims', (test) => {
 void t.test('claimOwners carries out the retention policy', (test) => {
   const owned = (...owners: [kind: string, name: string, uid: string][]): PersistentVolumeClaim => ({
     metadata: {
-      ownerReferences: owners.map(([kind, name, uid]) => ({ apiVersion: 'v1', kind, name, uid, controller: true })),
+      ownerReferences: owners.map(([kind, name, uid]) => ({
+        apiVersion: 'apps/v1',
+        kind,
+        name,
+        uid,
+        controller: true,
+      })),
     },
   });
   const bySet = owned(['StatefulSet', 'web', 'set']);
@@ -128,6 +134,13 @@ void t.test('claimOwners carries out the retention policy', (test) => {
       false,
       { metadata: { ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'set' }] } },
       ['set'],
+    ],
+    [
+      'also owned by a custom resource with the same kind and name as the set',
+      { whenDeleted: 'Delete' },
+      false,
+      { metadata: { ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'StatefulSet', name: 'web', uid: 'x' }] } },
+      ['x', 'set'],
     ],
     ['has another controller', { whenDeleted: 'Delete' }, false, owned(['Backup', 'b', 'b']), undefined],
   ];
