@@ -56,3 +56,22 @@ void t.test('applyObjects resolves only when the API serves the kind of a CRD', 
     'CustomResourceDefinition shops.ex.io: the API does not serve its kind. Its status.conditions say why',
   ]);
 });
+
+void t.test('applyObjects applies a custom resource of the kind Namespace after its namespace', async (t) => {
+  const applied: string[] = [];
+  const client = {
+    request: async () => ({ resources: [{ name: 'namespaces', kind: 'Namespace' }] }),
+    resource: () => ({ patch: async (name: string) => applied.push(name) }),
+    close: async () => {},
+  };
+  const objects = [
+    { apiVersion: 'bus.ex.io/v1', kind: 'Namespace', metadata: { name: 'orders', namespace: 'shop' } },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+  ];
+  await applyObjects(
+    () => client as unknown as KubeClient,
+    objects.map((object) => ({ object, source: '' })),
+    () => {},
+  );
+  t.strictSame(applied, ['shop', 'orders']);
+});

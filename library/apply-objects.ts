@@ -15,8 +15,9 @@ const servedWithinMs = 10_000;
 const pollMs = 25;
 
 /** These kinds are applied first, because other objects may depend on them. */
-const firstKinds = ['Namespace', 'CustomResourceDefinition'];
-const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
+const firstKinds = ['v1 Namespace', 'apiextensions.k8s.io/v1 CustomResourceDefinition'];
+const rankOf = ({ object }: FoundObject): number =>
+  firstKinds.includes(`${object.apiVersion} ${object.kind}`) ? 0 : 1;
 
 export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
 /** True if the API ignored the status in the request (the second argument), so that `stored` lacks it. */
