@@ -227,7 +227,7 @@ class Campaign {
   /** Waits until the next renewal. Returns true if the witness reports that this leader is cut off from the others. */
   async #waitForRenewal(renewed: boolean, signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options;
-    // the witness's checks are too coarse to time the renewals of a short Lease
+    // `waitForWitnessedRenewal` wakes only every `witnessCheckMs`, which is too rare for a short Lease
     if (witness !== undefined && renewed && this.#renewMs > 2 * witnessCheckMs)
       return waitForWitnessedRenewal(witness, this.#clock, this.#renewMs, signal);
     await sleep(renewed ? this.#renewMs : this.#retryMs, this.#clock, signal).catch(() => {});

@@ -2,7 +2,7 @@ import { ApiError } from './types.ts';
 
 /** Parsing a page takes several times its size in memory, and blocks the event loop. */
 export const pageBytesMax = 4 * 1024 * 1024;
-/** A page with this limit may have any size, because objects can be large and a server may ignore the limit. */
+/** The lowest `limit`. Such a page may exceed `pageBytesMax`: objects can be large, and a server may ignore limits. */
 const pageItemsMin = 4;
 
 class PageTooLarge extends ApiError {}

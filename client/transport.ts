@@ -34,7 +34,7 @@ export interface TransportRequest {
   readonly body?: string;
   /** the request is aborted when any of these signals aborts */
   readonly signals?: readonly (AbortSignal | undefined)[];
-  /** a write reports this resource version if the informers have seen a newer one */
+  /** the highest resource version that a write may report as seen; see `asOneDecision` */
   readonly pinnedVersion?: number;
   /** called with the size of the response so far. It may throw an ApiError to abandon the request */
   readonly onProgress?: (bytes: number) => void;

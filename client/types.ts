@@ -132,7 +132,7 @@ export interface KubeClient {
   /**
    * Until the returned function is called, writes report at most the resource version that the informers have seen now
    * (see `trackSeenVersion`). So the server refuses them after a restore, even once the informers have caught up.
-   * Clients from `scoped` do not share this limit.
+   * The pin does not apply to the clients that `scoped` returns.
    */
   pinSeenVersion?(): () => void;
   close(): Promise<void>;

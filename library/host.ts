@@ -47,7 +47,7 @@ const leaderWithinMs = 30_000;
 const pollMs = 20;
 /** Each `apply` opens its own connection. Hundreds of TLS handshakes at once would time out on a busy machine. */
 const applying = pLimit(8);
-/** A restore writes its differences from the current state, so overlapping restores would mix their snapshots. */
+/** Restores run one at a time. Each writes only what differs from its snapshot, so two at once would mix them. */
 const restoring = pLimit(1);
 /** One `advanceClock` call may add at most 1000 years, because RFC 3339 years have only four digits. */
 const advanceMsMax = 1000 * 366 * dayMs;

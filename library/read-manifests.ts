@@ -34,7 +34,7 @@ async function buildKustomization(folder: string): Promise<string> {
   throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or pass its files`);
 }
 
-/** Returns the paths of the manifests directly in a folder. Any other path is returned as it is. */
+/** Returns the paths of a folder's manifests, without subfolders. If `path` is not a folder, returns only `path`. */
 export function manifestFilesAt(path: string): string[] {
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path];
   return readdirSync(path)

@@ -29,7 +29,7 @@ export class LogProblems {
     this.#failing.set(source, new Set(this.#failing.get(source)).add(key));
     if (isKnown) return;
     if (server === undefined) return onProblem?.(message, source);
-    // the cause comes last, after the request and the proxies on its way
+    // keep only the root cause, which the message names last, after the request and any proxies
     const cause = message.replace(/ \([^()]*\)$/, '').replace(/^.*: (\d{3} )?/s, '');
     onProblem?.(`cannot read logs from ${server} (${cause})${follow && source.isRunning ? '; retrying' : ''}`);
   }

@@ -7,7 +7,7 @@ import { CheckedProvider } from './checked-provider.ts';
 import { callProvider } from './provider-call.ts';
 import type { CloudProvider, ProviderFactory } from './provider.ts';
 
-/** The limit for importing the file, and for its function. In a replica, all controllers wait for both. */
+/** The timeout for importing a provider's file, and for calling its default export. All controllers wait for both. */
 const startMsMax = 60_000;
 
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;

@@ -37,7 +37,7 @@ const unknownNode: Node = {
   status: { addresses: [], conditions: [] },
 };
 
-/** Other properties are allowed, unless one has the methods of an absent part and almost its name. */
+/** Checks that each part has all its methods. Allows extra properties, unless one looks like a misspelled part. */
 function checkParts(provider: CloudProvider): void {
   const properties = provider as unknown as Readonly<Record<string, unknown>>;
   for (const [part, methods] of Object.entries(resultChecks)) {

@@ -59,7 +59,7 @@ export class ManagedSlices implements Source {
       : [];
   }
 
-  /** Leaves out the orphans of an owner that is being deleted, because an update would adopt them again. */
+  /** Returns the Service's slices. If `owner` is being deleted, omits orphaned ones, which an update would adopt. */
   of(key: string, owner?: KubeObject): EndpointSlice[] {
     return this.#informer.lister
       .byIndex(this.#managedBy, key)
@@ -77,7 +77,7 @@ export class ManagedSlices implements Source {
   }
 
   /**
-   * A finalizer can keep a deleted owner for long, so its slices are still updated. It gets no new ones, because the
+   * Carries out the plan. A deleted owner that a finalizer keeps still gets updates, but no new slices, because the
    * garbage collector may be deleting them.
    */
   async apply(key: string, owner: KubeObject, plan: SlicePlan): Promise<void> {

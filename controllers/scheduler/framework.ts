@@ -75,7 +75,7 @@ export interface FilterPlugin<S = unknown> {
   onlyNodes?(state: S): ReadonlySet<string> | undefined;
   /** why the pod cannot run on the node, worded as in Kubernetes; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
-  /** For plugins that look at other pods: true if no eviction can change the refusal of this node. */
+  /** For plugins that look at other pods: true if the plugin would refuse this node even after evictions. */
   isUnresolvable?(state: S, node: NodeInfo): boolean;
   /**
    * Updates the state when another pod is added to the node (1) or removed from it (-1).

@@ -31,7 +31,7 @@ export class PodFilter {
 
   /**
    * `expected` are the pods that are nominated to a node but not yet bound. They may never be bound, so a node must
-   * pass the filters both with and without its own. They do not affect other nodes.
+   * pass the filters both with and without the pods nominated to it. They do not affect other nodes.
    */
   constructor(
     pod: PodInfo,

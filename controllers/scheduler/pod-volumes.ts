@@ -30,7 +30,7 @@ export interface StorageListers {
   readonly csiDrivers: Lister<CSIDriver>;
   readonly capacities: Lister<CSIStorageCapacity>;
   readonly attachments: Lister<VolumeAttachment>;
-  /** the volumes that are chosen for pods which are being bound: the claim's uid by the volume's name */
+  /** volume name → uid of the claim that gets this volume, while the claim's pod is being bound */
   readonly chosen?: Map<string | undefined, string | undefined>;
 }
 

@@ -64,7 +64,7 @@ class ServiceBalancers {
     return this.#known.has(key);
   }
 
-  /** Deletes the load balancer of a Service that was deleted without our finalizer. Skips the Service with `uid`. */
+  /** Cleans up after a Service that was deleted without our finalizer. `uid` identifies the key's current Service. */
   async removeLeftover(key: string, uid?: string): Promise<void> {
     const old = this.#known.get(key)?.service;
     if (old === undefined || old.metadata?.uid === uid) return;

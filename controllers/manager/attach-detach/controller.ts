@@ -42,7 +42,7 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
   spec: { attacher: source.driver, nodeName, source: { persistentVolumeName: volume } },
 });
 
-/** True if the pod will run no container again. A pod that is deleted before it starts may never finish. */
+/** True if the pod will run no container again. A pod deleted before it starts may never reach a final phase. */
 function isDone(pod: Pod): boolean {
   const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {};
   const isIdle = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].every(

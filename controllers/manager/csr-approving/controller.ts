@@ -6,7 +6,7 @@ import { reconciler } from '../reconciler.ts';
 import { isPending, approvalPermissionsOf, withApproval, type ApprovalPermission } from './plan.ts';
 
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
-/** The requester may get the permission later, and no event tells us. */
+/** Repeat a denied review, because the requester may get the permission later, and no watch reports that. */
 const reviewAgain = { requeueAfterMs: 15_000 };
 
 /** Approves a kubelet's CSR for a client certificate if a SubjectAccessReview allows the requester to get one. */

@@ -93,7 +93,7 @@ class Rollouts {
     return { ms, text: rfc3339(ms) };
   }
 
-  /** Returns the key of the pod's Deployment, but only with the strategy Recreate: only that waits for pods to end. */
+  /** Returns the key of the pod's Deployment if it uses Recreate, the only strategy that waits for pods to end. */
   waitingFor(pod: Pod): string | undefined {
     const set = this.#podOwners.of(pod);
     const deployment = set && this.#setOwners.of(set);

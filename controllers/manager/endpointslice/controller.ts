@@ -37,7 +37,7 @@ export function endpointSliceController(context: ControllerContext): Controller 
     ],
     reconcile: (service, key) => endpoints.sync(service, key),
     forget: (key) => endpoints.forget(key),
-    // A slice without an owner stays, because the Service was deleted with the policy Orphan.
+    // Keep slices without an owner: they are left when a Service is deleted with the policy Orphan.
     gone: (key) => endpoints.slices.removeAll(key, controllerOf),
   });
 }

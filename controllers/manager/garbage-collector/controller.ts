@@ -80,7 +80,7 @@ class GarbageCollector {
   }
 
   async #discover(signal: AbortSignal): Promise<void> {
-    // A monitor that this discovery starts has had no time to list, so it is no reason to warn.
+    // Warn only about monitors that were unsynced before this discovery, because new ones have had no time to list.
     const earlier = new Set(this.#monitors.unsynced());
     this.#startedMs ??= this.#context.clock.monotonicMs();
     await this.#monitors.refresh(signal);

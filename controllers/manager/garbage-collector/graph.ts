@@ -98,7 +98,7 @@ export class OwnerGraph {
     this.#relink(node, ownerReferences, effects);
     const isLeaving = deletionTimestamp !== undefined;
     if (isLeaving && finalizers.includes(orphanFinalizer)) effects.orphan.add(uid);
-    // Another delete request can add the finalizer again, and a new list may hide that it was gone in between.
+    // Examine on every change: a second delete can add the finalizer back, and a relist may skip its removal.
     const isWaiting = isLeaving && finalizers.includes(foregroundFinalizer);
     if (isWaiting) effects.examine.add(uid);
     if (isWaiting && !node.isDeletingDependents)

@@ -168,7 +168,7 @@ interface Source {
   readonly reason: string;
   /** names the metric in the error `failed to get … metric value` */
   readonly what: string;
-  /** names it again, in a second `failed to get …` of that error */
+  /** if set, that error continues with `failed to get <step>`, as in Kubernetes */
   readonly step?: string;
   readonly selector?: MetricIdentifier['selector'];
   calculate(): MetricProposal;

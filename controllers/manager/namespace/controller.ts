@@ -24,7 +24,7 @@ const laterMs = 2_000;
 const parallelResources = 8;
 /**
  * A create request that began before the deletion can end after it, for example if a webhook is slow. Kubernetes waits
- * this long before it starts. We start at once, and look for late objects afterward.
+ * this long before it empties the namespace. We empty it at once, and look for late objects this much later.
  */
 const lateObjectsMs = 5_000;
 

@@ -121,7 +121,7 @@ class Replicas {
   async #writeStatus(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     if (sameStatus(set.status, status)) return;
     // Conflicts are common because Deployments scale their ReplicaSets. Scaling does not invalidate the pod counts.
-    // Like Kubernetes, also replace a status that our cache lacks: the Deployment must learn of deleted pods at once.
+    // Like Kubernetes, overwrite even a newer status, because the Deployment must learn of deleted pods at once.
     const write = (latest: ReplicaOwner): Promise<ReplicaOwner> =>
       latest === set
         ? this.#setClient.updateStatus({ ...set, status })

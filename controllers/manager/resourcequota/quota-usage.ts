@@ -77,7 +77,7 @@ export class QuotaUsage implements Source {
 
   /**
    * Admission charges a quota before the object exists, and a count in between would erase that charge. So usage drops
-   * only if an object has freed some since the quota's last change, or if that change is `secondCheckMs` old.
+   * only if an object was deleted or shrank since the quota's last change, or if that change is `secondCheckMs` old.
    */
   async count(quota: ResourceQuota): Promise<Map<string, Quantity>> {
     const nowMs = this.#context.clock.monotonicMs();

@@ -105,7 +105,7 @@ class Members {
       if (set.metadata?.deletionTimestamp) return undefined;
       for (const pod of pods) await this.#keepMember(set, pod);
     } finally {
-      // The claims come first, because a client may delete the set once the status confirms a new retention policy.
+      // Write the status after the claims: once it confirms a new retention policy, a client may delete the set.
       await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
     }
     if (mayManage) await this.#carryOut(set, planPods(view), known);

@@ -19,7 +19,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
   const running = context.informers.informer(pods);
   running.addIndex(blockedIndex, (pod) => claimsOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`));
   const claims = context.informers.informer(persistentVolumeClaims).lister;
-  /** terminating claims that no pod used in a list of pods. No kubelet starts a pod with such a claim later */
+  /** terminating claims that the server showed as unused. They stay so, because no kubelet starts a pod with one */
   const unused = new WeakSet<PersistentVolumeClaim>();
   const protection = protectionController(context, {
     name: 'pvcprotection',
@@ -30,7 +30,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
       if (running.lister.byIndex(blockedIndex, keyOf(claim)).length > 0) return true;
       if (unused.has(claim)) return false;
       // List the pods from the API server, because the cache may not show a pod that was just scheduled.
-      // One list serves all claims that were terminating before it.
+      // The result also holds for the namespace's other claims that are already terminating.
       const terminating = [claim, ...claims.list(namespace).filter(({ metadata }) => metadata?.deletionTimestamp)];
       const { items } = await context.client.resource(pods).list({ namespace });
       const used = new Set(items.flatMap(claimsOf));

@@ -74,7 +74,7 @@ export class VolumeBinder implements ReservePlugin {
     this.#waiting.wakeAll();
   }
 
-  /** Asks the provisioner for a volume on the node. Resolves with the claim that has this request. */
+  /** Asks the provisioner for a volume on the node. Resolves with the annotated claim. */
   async #selectNode(claim: PersistentVolumeClaim, node: string | undefined): Promise<PersistentVolumeClaim> {
     const { name = '', namespace, uid, resourceVersion, annotations } = claim.metadata ?? {};
     if (annotations?.[selectedNode] === node) return claim;

@@ -71,8 +71,8 @@ export class DeviceSearch {
   /**
    * Picks `missing` more devices for a request.
    * It tries only candidates from index `from` on, because another order of the same devices is no new solution.
-   * It also skips the kinds of devices that have `failed`: a solution with such a device would have worked with the
-   * earlier one, too. So it finds the same first solution as a full search.
+   * It also skips a device if an interchangeable one (see `#kindOf`) has `failed`, because this device would fail
+   * too. So it finds the same first solution as a full search.
    */
   #pick(at: number, wish: RequestAlternative, missing: number, from: number, failed: readonly string[] = []): boolean {
     if (missing === 0) return this.#fulfil(at + 1);
