@@ -1,3 +1,4 @@
+import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import { checkedInt, checkedTimestamp, checkedUint } from './arithmetic.ts';
 import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import type { Library } from '../environment.ts';
@@ -70,9 +71,9 @@ const stringToDouble = (text: string): number => {
 };
 
 const stringToBool = (text: string): boolean => {
-  if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text)) return true;
-  if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text)) return false;
-  throw conversionError('string', 'bool');
+  const value = goBoolean(text);
+  if (value === undefined) throw conversionError('string', 'bool');
+  return value;
 };
 
 const stringToDuration = (text: string): CelDuration => {
