@@ -130,7 +130,7 @@ class ChaosRun {
       if (command.length > 0) {
         const started = startCommand(this.run, command);
         this.#parts.push(started);
-        // `#heal` throws this error later
+        // if `faults` rejects, `#heal` throws its error later
         const isRunning = await Promise.race([started.ended.then(() => false), Promise.allSettled([faults])]);
         if (isRunning && !signal.aborted) progress(`no more faults; waiting for ${command[0]} to exit`);
         this.exitCode = await started.ended;

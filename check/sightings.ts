@@ -9,7 +9,7 @@ export interface Sighting {
   readonly watch?: Watch;
 }
 
-/** Tells which revisions the clients had seen at any time. A fresh answer is never older than those. */
+/** Tells which revisions the clients had seen by a given time. A later linearizable read must not be older. */
 export class Sightings {
   /** the sightings that had a higher revision than all before them, in order of time */
   readonly #rising: Sighting[] = [];

@@ -40,7 +40,7 @@ export function summarize(rounds: readonly Measured[]): Repeated {
   };
 }
 
-/** True if `figure` differs between `a` and `b` by at most the sum of their spreads. Both must have a value for it. */
+/** True if the rounds do not show whether `a` or `b` is better in `figure`. Both must have a value for it. */
 export function isTie(a: Partial<Repeated>, b: Partial<Repeated>, figure: Figure): boolean {
   const widthOf = ({ spread }: Partial<Repeated>): number =>
     (spread?.[figure]?.max ?? Infinity) - (spread?.[figure]?.min ?? 0);

@@ -171,7 +171,7 @@ export class ChaosCluster {
   /** Starts a node or replica, and resolves when it is ready. */
   async startAndWait(name: string): Promise<void> {
     if (this.#closed) return;
-    // no fault stops the balancer, so this is the work of `kuorum down`
+    // no fault stops the balancer, so if all components are stopped, the user has run `kuorum down`
     if (isStopped(this.#cluster)) throw new Error('another command has stopped the cluster');
     await this.#cluster.startComponent(name);
   }

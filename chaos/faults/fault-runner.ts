@@ -145,7 +145,7 @@ export class FaultRunner {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
     const { required, afterFault, load, web } = this.#options;
     const { number, fault, entry, durationMs } = planned;
-    // a passing verdict covers each required fault, so only an interruption may shorten its first occurrence
+    // a run passes only if each required fault ran in full once, so only an interruption may cut that one short
     const isRequired = required.includes(entry) && !this.happened.has(entry);
     const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);
@@ -163,7 +163,7 @@ export class FaultRunner {
       const lastedMs = nowMs() - begun.fromMs;
       const isCut = signal.aborted && lastedMs < durationMs;
       const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
-      // after an interruption, the little time that is left is for healing
+      // do not prolong the fault after an interruption, because only a few seconds are left to heal it
       const lingered = this.#run.signal.aborted ? undefined : await injected.linger?.();
       const note = [cut, lingered].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);

@@ -112,7 +112,7 @@ export class Search {
     return { findings: structuredClone([...this.#findings.values()]), plans };
   }
 
-  /** A finding from before a restart stands, unless this search has judged its plan or found its symptom again. */
+  /** Keeps each finding of `#earlier`, unless this search has judged its plan or found its symptom again. */
   #keepEarlierFindings(): void {
     if (this.#earlier === undefined) return;
     this.#earlier.#keepEarlierFindings();

@@ -7,7 +7,7 @@ import type { Subscription } from './live.ts';
 import { isLive } from './outage.ts';
 
 const retryMs = 2000;
-/** The request itself is wrong. Other failures may end: a permission can be granted, and a CRD can come back. */
+/** Status codes of invalid requests, which are not retried. Others are, because a permission or a CRD may appear. */
 const lastingCodes = new Set([400, 405, 406, 422]);
 
 export interface Live<T extends TopicName> {

@@ -6,7 +6,7 @@ import type { KubeObject, ResourceClient } from '../../client/types.ts';
 
 /** The page size of lists. It is small, so that the first rows appear early. */
 const pageItems = 200;
-/** The retry delay while the server is unreachable. Backoff would keep the page stale after its return. */
+/** The retry delay while the server is unreachable. It is fixed, so the page updates soon after an outage. */
 const unreachableMs = 1000;
 
 /**

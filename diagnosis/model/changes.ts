@@ -42,7 +42,7 @@ const ownPrograms = /^(kube-(controller-manager|scheduler)|kubelet|cloud-control
 
 /**
  * True if a user or an external program made the change. Removed fields, a pod's node and the time of a deletion have
- * no field manager. They count as the cluster's own work in a pod that has an owner.
+ * no field manager. Such changes count as a user's, except in a pod that has an owner.
  */
 export const isIntended = (differences: readonly Difference[], isOwnedPod: boolean): boolean =>
   differences.some(

@@ -110,7 +110,7 @@ export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem
   return [problemOf('components', 'router', haltCause('router', state, why))];
 }
 
-/** True if a problem rests on a status or event that the stalled component would have to update. */
+/** True if the problem may exist only because the stalled scheduler or controllers no longer update objects. */
 function waitsFor({ name }: StalledLoop, problem: Problem): boolean {
   const { cause, broken } = problem;
   if (!isFault(problem)) return false;

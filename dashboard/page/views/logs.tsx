@@ -19,7 +19,7 @@ const hueOf = (pod: string): number =>
 function useLog(kind: string, namespace: string, name: string, previous: boolean) {
   const lines = useSignal<readonly LogLine[]>([]);
   const state = useSignal({ sources: 0, failures: [] as readonly string[] });
-  // each connection has its own `welcome`. Start again with it, because the proxy sends the last lines again
+  // `welcome` changes with each reconnect. Clear the lines then, because the proxy sends the last ones again
   useEffect(() => {
     lines.value = [];
     const subscription = subscribe('logs', { kind, namespace, name, container: '', previous }, (batch) => {

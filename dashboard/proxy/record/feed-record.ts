@@ -241,7 +241,7 @@ export class RecordFeed implements FeedState {
 
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
     const feed = new KindFeed(kind, this.#record, this.#pause);
-    // keep a scope whose list worked, or each retry would record other namespaces' objects as created and deleted
+    // stay in one namespace if its list worked, or each retry would record the others' objects as created and deleted
     if (!this.#feeds.get(kind.id)?.isListed) this.inNamespace.delete(kind.id);
     this.#feeds.set(kind.id, feed);
     const follower: Follower<AnyObject> = {
@@ -270,7 +270,7 @@ export class RecordFeed implements FeedState {
     try {
       await follow('');
     } catch (error) {
-      // retry a lost permission, because its binding may only be in the middle of a replacement
+      // if access worked before, retry later: the user's role binding may just have been deleted to be recreated
       if (feed.isListed && systemClock.monotonicMs() - startedMs > retryMs)
         throw new Error('lost access', { cause: error });
       if (!isForbidden(error) || !kind.isNamespaced) throw error;

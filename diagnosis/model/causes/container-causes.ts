@@ -184,7 +184,7 @@ const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Kil
 const stopCodes = [0, 2, 137, 143];
 
 /**
- * True if events show that the kubelet ended the container's last run for no fault of its own: the pod was edited, or
+ * True if events show that the kubelet stopped the container although it had not failed: the pod was edited, or
  * the node has started again and replaced the pod's sandbox.
  */
 function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer): boolean {

@@ -214,7 +214,7 @@ function balancerCause(service: Service, cluster: ClusterView): Cause | undefine
   });
 }
 
-/** Returns why connections from inside the cluster fail. They need no external address. */
+/** Returns why connections to the Service from inside the cluster fail. It ignores the load balancer. */
 function endpointCause(service: Service, cluster: ClusterView): Cause | undefined {
   const { selector = {}, externalName } = service.spec ?? {};
   if (externalName)
@@ -232,7 +232,7 @@ export function serviceCause(service: Service, cluster: ClusterView): Cause | un
   if (!cluster.knows('pods', namespaceOf(service))) return cause;
   const balancer = balancerCause(service, cluster);
   if (cause === undefined || cause.level === 'good') return balancer ?? cause;
-  // an object has only one cause, and working pods would not fix a failed load balancer
+  // an object has only one cause, so name both faults in it: fixing the pods would not fix the load balancer
   return balancer?.level === 'bad' ? { ...balancer, what: `${balancer.what}, and ${cause.what}` } : cause;
 }
 

@@ -43,7 +43,7 @@ function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly Persi
   const found = volumes.length === 0 ? 'No volume is free.' : `Checked: ${abbreviatedList(volumes.map(volumeText))}.`;
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
-  // a default class would have been written into the claim
+  // if the cluster had a default StorageClass, the claim would have got its name as storageClassName
   const noDefault =
     spec?.storageClassName === undefined && !spec?.volumeName
       ? ' No StorageClass is the default. In Kuorum, `kuorum up` creates one if there is no class at all.'
