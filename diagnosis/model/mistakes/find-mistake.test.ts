@@ -72,6 +72,17 @@ const probed = (log: string): Case => ({
   objects: [eventOf('Pod/web', 'Unhealthy', 'Readiness probe failed: connection refused')],
   log,
 });
+const writing = (path: string, volume: object, mount = {}): Case => ({
+  container: { volumeMounts: [{ name: 'v', mountPath: '/data/', ...mount }] },
+  spec: { volumes: [{ name: 'v', ...volume }] },
+  log: `touch: ${path}: Read-only file system`,
+});
+const onHost = { hostPath: { path: '/srv' } };
+const notWritable = {
+  objects: [
+    eventOf('Pod/web', 'HostPathNotWritable', '/srv is read-only for this node. List it in nodes.writablePaths'),
+  ],
+};
 const noFile = 'exec /s/run.sh: no such file or directory';
 
 const mistakes: readonly (readonly [RegExp, Case])[] = [
@@ -99,6 +110,12 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/has config\.yaml/, { ...config({ mountPath: '/c' }), log: 'open /c/config.yml: no such file or directory' }],
   [/mounted as \/c\/config\.yaml/, { ...config({ mountPath: '/c' }), log: "ENOENT: open '/etc/config.yaml'" }],
   [/always mounted read-only/, { ...config({ mountPath: '/c' }), log: 'touch: /c/x: Read-only file system' }],
+  [/list \/srv in nodes\.writablePaths/, writing('/data/x', onHost)],
+  [/list \/srv in nodes\.writablePaths/, writing('/data', onHost)],
+  [/nodes\.writablePaths/, { ...writing('./x', onHost), ...notWritable }],
+  [/nodes\.writablePaths/, { ...writing('/data/x', { persistentVolumeClaim: { claimName: 'c' } }), ...notWritable }],
+  [/remove readOnly from/, writing('/data/x', onHost, { readOnly: true })],
+  [/mount an emptyDir/, writing('/var/data/x', onHost)],
   [/PW \(key password of the Secret db\) ends with a newline/, { ...secret('hunter2\n'), log: 'bad: hunter2' }],
   [/ends with a Windows line ending/, secret('hunter2\r\n')],
   [/base64 twice/, secret(btoa('hunter2'))],

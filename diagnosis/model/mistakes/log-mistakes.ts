@@ -1,8 +1,8 @@
 import { guess } from '../causes/cause.ts';
 import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
 import { grantAdvice } from './grant-advice.ts';
-import { wordsOf } from './suspect.ts';
-import type { Mistake, Suspect } from './suspect.ts';
+import { mountsOf, wordsOf } from './suspect.ts';
+import type { Mistake, Mount, Suspect } from './suspect.ts';
 
 /** Computes the advice for a failing container (`suspect`). Returns undefined if the rule does not apply to it. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
@@ -32,10 +32,28 @@ const argumentAdvice: Advise = ({ container }) =>
     ? "Check the image's own command, because the pod sets no command or args."
     : "Correct the args. Note that command replaces the image's ENTRYPOINT, and args replaces its CMD.";
 
-const readOnlyAdvice: Advise = ({ container }, line) => {
-  const mount = container.volumeMounts?.find(({ readOnly, mountPath }) => readOnly && line.includes(`${mountPath}/`));
-  if (mount !== undefined) return `Write elsewhere, or remove readOnly from the mount at ${mount.mountPath}.`;
+/** Returns the innermost mount that contains a path in the log line. */
+function mountNamedIn(suspect: Suspect, line: string): Mount | undefined {
+  const paths: readonly string[] = line.match(/(?<![\w.])\/(?!\/)[\w./@+-]+/g) ?? [];
+  return mountsOf(suspect)
+    .filter(({ mount }) => paths.some((path) => `${path}/`.startsWith(`${mount.mountPath}/`)))
+    .sort((a, b) => b.mount.mountPath.length - a.mount.mountPath.length)[0];
+}
+
+const readOnlyAdvice: Advise = (suspect, line) => {
+  const { pod, container, cluster } = suspect;
+  const { mount, volume } = mountNamedIn(suspect, line) ?? {};
+  if (mount?.readOnly) return `Write elsewhere, or remove readOnly from the mount at ${mount.mountPath}.`;
   const isSet = container.securityContext?.readOnlyRootFilesystem === true;
+  const hostPath = volume?.hostPath?.path;
+  // prefer the kubelet's event, which also names the path behind a claim or a symlink. It may have expired, though
+  const event = cluster
+    .events(pod)
+    .filter(({ reason, message }) => reason === 'HostPathNotWritable' && message.includes(' is read-only'))
+    .findLast(({ message }) => message.includes(hostPath ?? ''));
+  if (event !== undefined && (mount !== undefined || !isSet)) return `${event.message}.`;
+  if (hostPath !== undefined)
+    return `Make the host path writable. In Kuorum, list ${hostPath} in nodes.writablePaths in cluster.yaml, and run \`kuorum down\` and \`kuorum up\`.`;
   return `Mount an emptyDir at that path${isSet ? ', or remove readOnlyRootFilesystem' : ''}.`;
 };
 
