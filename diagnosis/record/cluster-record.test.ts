@@ -185,5 +185,8 @@ void t.test('a node has the events of its kubelet, which lack the uid of the nod
   for (const [i, uid] of [undefined, 'n1', 'uid-n1'].entries())
     record.putEvent({ metadata: { uid: `${i}` }, involvedObject: { kind: 'Node', name: 'n1', uid } } as AnyObject);
   record.putListed('nodes', [{ kind: 'Node', metadata: { name: 'n1', uid: 'uid-n1' } }]);
+  const involvedObject = { apiVersion: 'example.com/v1', kind: 'Node', name: 'n1', uid: 'custom' };
+  record.putEvent({ metadata: { uid: 'other' }, involvedObject } as AnyObject);
   t.equal(record.events.about('uid-n1').length, 3);
+  t.equal(record.events.about('custom').length, 1, 'a custom resource of the kind Node keeps its own events');
 });

@@ -20,8 +20,8 @@ interface ApiEvent extends AnyObject {
 }
 
 /** Kubernetes' kubelet omits the uid in events about its node, so the events of a node are kept under its name. */
-const keyOf = ({ kind, name, namespace, uid = '' }: ObjectReference = {}): string =>
-  kind === 'Node' && !namespace ? `Node/${name}` : uid;
+const keyOf = ({ apiVersion, kind, name, namespace, uid = '' }: ObjectReference = {}): string =>
+  kind === 'Node' && !namespace && !apiVersion?.includes('/') ? `Node/${name}` : uid;
 
 /** Keeps each object's most recent Events, oldest first, even after the API server has deleted them. */
 export class EventNotes {

@@ -2,6 +2,7 @@ import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
+import { groupOf } from '../object.ts';
 import type { AnyObject, ObjectLink } from '../object.ts';
 import { bad, warning } from './cause.ts';
 import type { Cause, EventNote } from './cause.ts';
@@ -37,6 +38,10 @@ export interface ClusterView {
 export const namespaceOf = ({ metadata }: WithMetadata): string => metadata?.namespace ?? '';
 export const nameOf = ({ metadata }: WithMetadata): string => metadata?.name ?? '';
 export const uidOf = ({ metadata }: WithMetadata): string => metadata?.uid ?? '';
+
+/** Returns the reference to an owner of a built-in workload kind. A custom resource may have the same `kind`. */
+export const builtInOwner = ({ metadata }: WithMetadata, kind: string): { readonly name: string } | undefined =>
+  metadata?.ownerReferences?.find((owner) => owner.kind === kind && !groupOf(owner).includes('.'));
 
 /** Returns the time since a timestamp; 0 without one. */
 export const msSince = (time: string | null | undefined, { nowMs }: ClusterView): number =>

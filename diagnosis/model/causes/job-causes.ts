@@ -6,7 +6,7 @@ import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, guess, lastEvent, note, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { namespaceOf } from './cluster-view.ts';
+import { builtInOwner, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { refusalCause, templateCause } from './workload-causes.ts';
 
@@ -15,12 +15,13 @@ const repeatAdvice = 'To run the Job again, delete it and create it again.';
 
 /** True for a failed Job, or a failed pod of a Job, if a later attempt has succeeded. */
 export function isSuperseded(object: AnyObject, cluster: ClusterView): boolean {
-  const { kind, name = '' } = object.metadata?.ownerReferences?.[0] ?? {};
-  if (object.kind === 'Pod' && kind === 'Job') {
+  const name = builtInOwner(object, object.kind === 'Pod' ? 'Job' : 'CronJob')?.name;
+  if (name === undefined) return false;
+  if (object.kind === 'Pod') {
     const job = cluster.get('jobs.batch', namespaceOf(object), name);
     return job !== undefined && (conditionOf(job, 'Complete')?.status === 'True' || isSuperseded(job, cluster));
   }
-  if (object.kind !== 'Job' || kind !== 'CronJob') return false;
+  if (object.kind !== 'Job') return false;
   const failed = conditionOf(object, 'Failed');
   const success = cluster.get<CronJob>('cronjobs.batch', namespaceOf(object), name)?.status?.lastSuccessfulTime ?? '';
   return failed?.status === 'True' && success > (object.metadata?.creationTimestamp ?? '');

@@ -266,3 +266,16 @@ void t.test(
     }
   },
 );
+
+void t.test('a reference to a kind of another API group does not mean the well-known kind', async (t) => {
+  const parentRefs = [{ group: 'networking.istio.io', kind: 'Gateway', name: 'edge' }];
+  const route = objectOf('gateway.networking.k8s.io/v1/HTTPRoute', 'web', { spec: { parentRefs } });
+  t.strictSame(await problemsIn([route]), []);
+
+  const ownerReferences = [{ apiVersion: 'batch.volcano.sh/v1alpha1', kind: 'Job', name: 'train', uid: 'volcano' }];
+  const failed = { ...pod('train-0', {}, { ownerReferences }), status: { phase: 'Failed', reason: 'Evicted' } };
+  for (const status of [condition('Complete', 'True'), { active: 1 }]) {
+    const [problem] = await problemsIn([failed, objectOf('batch/v1/Job', 'train', { status })]);
+    t.equal(problem?.cause.level, 'bad');
+  }
+});

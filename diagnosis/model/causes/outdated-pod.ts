@@ -2,7 +2,7 @@ import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import type { StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { Pod, PodTemplateSpec } from '../../../api/types/core-v1.ts';
 import type { Cause } from './cause.ts';
-import { kindIds, nameOf, namespaceOf } from './cluster-view.ts';
+import { builtInOwner, kindIds, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
@@ -29,7 +29,7 @@ function isChanged({ field, log }: Cause, pod: Pod, template: PodTemplateSpec): 
  * not replace a pod that is not ready, even after the template was corrected.
  */
 export function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView): Cause {
-  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
+  const owner = builtInOwner(pod, 'StatefulSet');
   const { spec, status } = (owner && cluster.get<StatefulSet>(kindIds.StatefulSet, namespaceOf(pod), owner.name)) ?? {};
   const wanted = status?.updateRevision;
   const isCurrent = !wanted || wanted === pod.metadata?.labels?.['controller-revision-hash'];

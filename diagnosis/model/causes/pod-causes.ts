@@ -13,6 +13,7 @@ import {
   nameOf,
   namespaceOf,
   abbreviatedList,
+  builtInOwner,
   uidOf,
 } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -170,7 +171,7 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
  * Such a pod stays until it is deleted, but is no longer a problem.
  */
 function isReplaced(pod: Pod, cluster: ClusterView): boolean {
-  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
+  const owner = builtInOwner(pod, 'ReplicaSet');
   const set = owner && cluster.get(kindIds.ReplicaSet, namespaceOf(pod), owner.name);
   const times = (pod.status?.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime ?? '');
   const failedAt = times.sort().at(-1) || pod.metadata?.creationTimestamp;
@@ -178,7 +179,7 @@ function isReplaced(pod: Pod, cluster: ClusterView): boolean {
 }
 
 function isRetried(pod: Pod, cluster: ClusterView): boolean {
-  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'Job');
+  const owner = builtInOwner(pod, 'Job');
   return Boolean(owner && cluster.get<Job>('jobs.batch', namespaceOf(pod), owner.name)?.status?.active);
 }
 

@@ -100,6 +100,8 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
   ]);
 }
 
+const gatewayGroup = 'gateway.networking.k8s.io';
+
 interface GatewayRef {
   readonly group?: string;
   readonly kind?: string;
@@ -123,8 +125,8 @@ interface GatewayObject {
 export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   const { spec = {}, status = {} } = object as GatewayObject;
   const own = namespaceOf(object);
-  const parents = (spec.parentRefs ?? []).map(({ kind = 'Gateway', namespace = own, name }, i) =>
-    kind === 'Gateway'
+  const parents = (spec.parentRefs ?? []).map(({ group = gatewayGroup, kind = 'Gateway', namespace = own, name }, i) =>
+    group === gatewayGroup && kind === 'Gateway'
       ? missingCause(effect, { kind, namespace, name, field: `spec.parentRefs.${i}` }, cluster)
       : undefined,
   );
