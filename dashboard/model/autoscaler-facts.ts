@@ -60,10 +60,10 @@ function arithmetic(metric: Metric, current: Metric, replicas: number): string {
  */
 export function autoscalerFacts(object: AnyObject): readonly Fact[] {
   const { spec, status, metadata } = object as HorizontalPodAutoscaler;
-  const { kind = '', name = '' } = spec?.scaleTargetRef ?? {};
+  const { apiVersion = '', kind = '', name = '' } = spec?.scaleTargetRef ?? {};
   const replicas = status?.currentReplicas ?? 0;
   const { minReplicas = 1, maxReplicas = 0 } = spec ?? {};
-  const isBuiltIn = kind === 'Deployment' || kind === 'StatefulSet';
+  const isBuiltIn = !apiVersion.includes('.') && (kind === 'Deployment' || kind === 'StatefulSet');
   const link = { kind: `${kind.toLowerCase()}s.apps`, namespace: metadata?.namespace ?? '', name };
   return [
     { label: 'Scales', text: name, ...(isBuiltIn && { link }) },

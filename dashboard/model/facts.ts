@@ -3,6 +3,7 @@ import { lookupTable } from '../../base/lookup-table.ts';
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
 import type { IngressSpec } from '../../api/types/networking-v1.ts';
 import { autoscalerFacts } from './autoscaler-facts.ts';
+import { groupOf } from '../../diagnosis/model/object.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ContainerView, Fact } from './object-view.ts';
 
@@ -56,19 +57,19 @@ const workloadFacts: Facts = ({ spec = {} }) => [
 ];
 
 const facts = lookupTable<Facts>({
-  Pod: podFacts,
-  Deployment: workloadFacts,
-  StatefulSet: workloadFacts,
-  DaemonSet: workloadFacts,
-  ReplicaSet: workloadFacts,
-  Service: ({ spec = {}, status = {} }) => [
+  '/Pod': podFacts,
+  'apps/Deployment': workloadFacts,
+  'apps/StatefulSet': workloadFacts,
+  'apps/DaemonSet': workloadFacts,
+  'apps/ReplicaSet': workloadFacts,
+  '/Service': ({ spec = {}, status = {} }) => [
     ['Type', text(spec['type'])],
     ['Address', text(spec['clusterIP'])],
     ['Ports', ((spec['ports'] ?? []) as readonly Port[]).map(portText).join('; ')],
     ['Selects', pairs(spec['selector'])],
     ['External address', text(spec['externalName']) || balancerText(status)],
   ],
-  Ingress: ({ spec = {}, status = {} }) => [
+  'networking.k8s.io/Ingress': ({ spec = {}, status = {} }) => [
     ['Class', text(spec['ingressClassName'])],
     ['Address', balancerText(status)],
     [
@@ -80,7 +81,7 @@ const facts = lookupTable<Facts>({
         .join('; '),
     ],
   ],
-  Node: ({ spec = {}, status = {} }) => [
+  '/Node': ({ spec = {}, status = {} }) => [
     ['Version', text(record(status['nodeInfo'])['kubeletVersion'])],
     ['Runtime', text(record(status['nodeInfo'])['containerRuntimeVersion'])],
     ['Allocatable', pairs(status['allocatable'])],
@@ -91,12 +92,12 @@ const facts = lookupTable<Facts>({
         .join(', '),
     ],
   ],
-  HorizontalPodAutoscaler: autoscalerFacts,
-  CronJob: ({ spec = {}, status = {} }) => [
+  'autoscaling/HorizontalPodAutoscaler': autoscalerFacts,
+  'batch/CronJob': ({ spec = {}, status = {} }) => [
     ['Runs', text(spec['schedule'])],
     ['Last run', text(status['lastScheduleTime'])],
   ],
-  PersistentVolumeClaim: ({ spec = {}, status = {} }) => [
+  '/PersistentVolumeClaim': ({ spec = {}, status = {} }) => [
     ['Class', text(spec['storageClassName'])],
     ['Size', text(record(status['capacity'] ?? record(spec['resources'])['requests'])['storage'])],
     {
@@ -109,14 +110,14 @@ const facts = lookupTable<Facts>({
 
 /** Returns the most important facts about an object, which depend on its kind. */
 export function factsOf(object: AnyObject): readonly Fact[] {
-  const found = facts[object.kind ?? '']?.(object) ?? [];
+  const found = facts[`${groupOf(object)}/${object.kind}`]?.(object) ?? [];
   return found
     .map((fact) => ('label' in fact ? fact : { label: fact[0], text: fact[1] }))
     .filter((fact) => fact.text !== '');
 }
 
 export function containersOf(object: AnyObject): readonly ContainerView[] {
-  if (object.kind !== 'Pod') return [];
+  if (object.kind !== 'Pod' || groupOf(object) !== '') return [];
   const { spec, status } = object as Pod;
   const sections = [
     [spec?.initContainers, status?.initContainerStatuses, true],
