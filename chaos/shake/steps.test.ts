@@ -113,3 +113,10 @@ void t.test('readScenario accepts the null subjects that a Helm chart renders fo
   const folder = t.testdir({ 'rbac.yaml': manifest('RoleBinding', { subjects: null }) });
   t.equal((await readScenario(folder, undefined, noNote)).account, undefined);
 });
+
+void t.test('a custom resource of the kind Role is part of its step, not of the setup', async (t) => {
+  const role = manifest('Role', {}, 'example.test/v1');
+  const folder = t.testdir({ '00-crd.yaml': definition, '01-role.yaml': role, '02-delete.yaml': role });
+  const { setup, steps } = await readScenario(folder, undefined, noNote);
+  t.strictSame([kinds(setup), steps.length], ['CustomResourceDefinition', 2]);
+});

@@ -170,7 +170,7 @@ export async function readScenario(folder: string, account: string | undefined, 
       const isCustom = groups.has(groupOf(object));
       if (!isCustom && addOns.has(groupOf(object)))
         note(`${name}: ${kind} ${metadata.name} is left out, because it needs an add-on`);
-      else if (isInstall ? !isCustom : mayInstall && installing.test(kind)) setup.push(object);
+      else if (!isCustom && (isInstall || (mayInstall && installing.test(kind)))) setup.push(object);
       else if (isFirst && kind === 'CustomResourceDefinition') setup.push(object);
       else own.push(object);
     }

@@ -5,6 +5,12 @@ import type { KubeObject } from '../../../client/types.ts';
 /** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
+export const isCustom = ({ apiVersion = '' }: KubeObject): boolean =>
+  apiVersion.includes('.') && !apiVersion.includes('.k8s.io/');
+
+/** Returns the kind of a built-in object, and '' for a custom resource, whose kind may also be `Service` or `Node`. */
+export const builtInKindOf = (object: KubeObject): string => (isCustom(object) ? '' : (object.kind ?? ''));
+
 /** Fields that comparisons ignore, because they depend on how a state was reached, or are chosen by the cluster. */
 const bookkeeping = [
   /^(apiVersion|kind)$/,
@@ -49,7 +55,7 @@ const keyOf = (list: readonly unknown[]): string | undefined =>
  */
 export function fieldsOf(object: KubeObject, aliases: ReadonlyMap<string, string> = new Map()): Fields {
   const fields = new Map<string, string>();
-  const own = bookkeepingOf[object.kind ?? ''];
+  const own = bookkeepingOf[builtInKindOf(object)];
   const plain = (text: string): string =>
     text
       .replace(word, (found) => aliases.get(found) ?? aliases.get(found.replace(/^pvc-/, '')) ?? found)

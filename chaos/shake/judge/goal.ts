@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../client/types.ts';
 import type { Step } from '../steps.ts';
-import { fieldsOf } from './fields.ts';
+import { fieldsOf, isCustom } from './fields.ts';
 import { isIgnored } from './ignored.ts';
 import type { Ignored } from './ignored.ts';
 import { idOf, namedOf } from './state.ts';
@@ -14,9 +14,6 @@ const unreadyValues: Readonly<Record<string, RegExp>> = {
   'status.phase': unfinished,
   'status.state': unfinished,
 };
-
-const isCustom = ({ apiVersion = '' }: KubeObject): boolean =>
-  apiVersion.includes('.') && !apiVersion.includes('.k8s.io/');
 
 function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): string | undefined {
   const fields = fieldsOf(object);

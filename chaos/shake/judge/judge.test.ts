@@ -6,7 +6,7 @@ import { parseIgnored } from './ignored.ts';
 import { plansOf } from './plans.ts';
 import { differencesOf, referenceOf, describeUncomparedFields } from './reference.ts';
 import type { StepRange } from './reference.ts';
-import { namedOf, noNaming } from './state.ts';
+import { isSignificant, namedOf, noNaming, stateOf } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
 
 const object = (kind: string, name: string, rest: object = {}, metadata: object = {}): KubeObject => ({
@@ -192,4 +192,13 @@ void t.test('fieldsOf does not mistake sizes and limits for Unix times', async (
   const textOf = (value: number) => fieldsOf(shop({ value })).get('status.value');
   for (const size of [2e9, 1.8e12, 2 ** 31, 2 ** 31 - 1, 2000 * 2 ** 20, 2 ** 41]) t.equal(textOf(size), String(size));
   for (const unit of [1, 1e3, 1e6, 1e9]) t.equal(textOf(1_798_458_368 * unit), '<time>');
+});
+
+void t.test('a custom resource is not judged as the built-in kind of the same name', async (t) => {
+  const custom = (kind: string) => object(kind, 'a', { apiVersion: 'example.test/v1', status: { url: 'x' } });
+  t.equal(fieldsOf(custom('Service')).get('status.url'), '"x"');
+  for (const kind of ['Event', 'IPAddress', 'Lease']) t.ok(isSignificant(custom(kind)), kind);
+  t.notOk(isSignificant(object('Lease', 'a', { apiVersion: 'coordination.k8s.io/v1' })));
+  t.equal(stateOf([custom('Node')], noNaming, new Set()).size, 1);
+  t.strictSame(unhealthy([custom('Pod')]), []);
 });

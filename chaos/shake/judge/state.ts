@@ -1,7 +1,7 @@
 import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Named } from '../run.ts';
-import { fieldsOf } from './fields.ts';
+import { builtInKindOf, fieldsOf } from './fields.ts';
 import type { Fields } from './fields.ts';
 
 /** The objects of a cluster by id. Objects whose generated names have the same prefix share an id. */
@@ -25,15 +25,15 @@ const derived =
   /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle|ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/;
 
 /** True for the locks of leader election: Leases, and the ConfigMaps and Endpoints of older clients. */
-export const isLock = ({ kind, metadata }: KubeObject): boolean =>
-  kind === 'Lease' ||
+export const isLock = ({ apiVersion, kind, metadata }: KubeObject): boolean =>
+  builtInKindOf({ apiVersion, kind }) === 'Lease' ||
   kind?.endsWith('KopfPeering') === true ||
   metadata?.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined;
 
 /** False for objects that change all the time, and for objects that every cluster has. */
 export const isSignificant = (object: KubeObject): boolean =>
   object.kind !== undefined &&
-  !['Event', 'IPAddress'].includes(object.kind) &&
+  !['Event', 'IPAddress'].includes(builtInKindOf(object)) &&
   !isLock(object) &&
   !/^(system:|kubernetes$|kube-root-ca\.crt$|extension-apiserver-authentication$|kube-apiserver-legacy-)/.test(
     object.metadata?.name ?? '',
@@ -98,7 +98,7 @@ function aliasesOf(objects: readonly KubeObject[], naming: Naming): Map<string, 
 /** Returns the objects in the form in which runs are compared. `written` are the kinds that the operator writes. */
 export function stateOf(objects: readonly KubeObject[], naming: Naming, written: ReadonlySet<string>): State {
   const aliases = aliasesOf(objects, naming);
-  const compared = objects.filter(({ kind = '' }) => written.has(kind) || !derived.test(kind));
+  const compared = objects.filter((object) => written.has(object.kind ?? '') || !derived.test(builtInKindOf(object)));
   const groups = grouped(compared, (object) => idOf(namedOf(object), naming));
   return new Map([...groups].map(([id, group]) => [id, group.map((object) => fieldsOf(object, aliases))]));
 }

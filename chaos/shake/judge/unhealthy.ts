@@ -2,6 +2,7 @@ import { isReady } from '../../../api/meta/conditions.ts';
 import { simulateAnnotation } from '../../../api/pods/simulation.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { KubeObject } from '../../../client/types.ts';
+import { builtInKindOf } from './fields.ts';
 import { idOf, namedOf } from './state.ts';
 
 function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
@@ -14,7 +15,8 @@ function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
 }
 
 function problemOf(object: KubeObject): string | undefined {
-  const { kind, metadata, spec, status } = object as KubeObject &
+  const kind = builtInKindOf(object);
+  const { metadata, spec, status } = object as KubeObject &
     Record<'spec' | 'status', Record<string, unknown> | undefined>;
   // PersistentVolumes are exempt: the operator under test does not manage them, and their deletion may be slow
   if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {

@@ -196,7 +196,7 @@ export class Traffic {
   /** True for requests that continue even while the operator is idle: events, reviews and leader election. */
   #isBackground({ info, resource, body }: Request): boolean {
     if (sideResources.test(resource)) return true;
-    if (!['leases', 'configmaps', 'endpoints'].includes(info.resource)) return false;
+    if (!['leases.coordination.k8s.io', 'configmaps', 'endpoints'].includes(resource)) return false;
     const sent = objectIn(body);
     const name = info.name || (sent.metadata?.name ?? '');
     const isAboutLock = info.resource === 'leases' || isLock(sent) || this.#history.isLockNamed(name, info.namespace);
