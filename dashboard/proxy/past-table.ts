@@ -1,3 +1,4 @@
+import { everything } from '../../api/meta/labels.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { TableRow } from '../model/tables.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
@@ -11,9 +12,16 @@ const columns = [
 ] as const;
 
 /** Builds a table of a kind's objects at `atMs` from the recorded history, because the API serves only the present. */
-export function pastTable(record: ClusterRecord, kind: string, namespace: string, atMs: number): TableSource {
+export function pastTable(
+  record: ClusterRecord,
+  kind: string,
+  namespace: string,
+  atMs: number,
+  selector = everything,
+): TableSource {
   const rows = new Map<string, TableRow>();
   for (const recorded of objectsAt(record, kind, namespace, atMs)) {
+    if (!selector.empty && !selector.matches(record.versionAt(recorded, atMs)?.metadata?.labels)) continue;
     const { link, createdMs } = recorded;
     const text = briefAt(record, recorded, atMs)?.text ?? '';
     const { uid, name } = link;

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { ProblemFinder } from '../../diagnosis/problem-finder.ts';
 import { objectOf, ownedBy, recordOf } from '../../diagnosis/testing/problems-in.ts';
 import type { ObjectView } from '../model/object-view.ts';
@@ -29,6 +30,13 @@ void t.test('the cluster at the time of a change contains that change', async (t
     changeMs,
   );
   t.strictSame([...pastTable(record, 'pods', '', Date.parse(changes[0]!.at)).rows.keys()], ['new']);
+});
+
+void t.test('a table of the past has only the objects that match the label selector', async (t) => {
+  const uids = (selector: string) => [
+    ...pastTable(record, 'pods', '', beforeMs, parseLabelSelector(selector)).rows.keys(),
+  ];
+  t.strictSame(['', 'app=db', 'app=web'].map(uids), [['old'], ['old'], []]);
 });
 
 void t.test('the problems of the past consider an object whose name another one has taken', async (t) => {

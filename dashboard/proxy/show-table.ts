@@ -1,3 +1,4 @@
+import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { TableRequest, TableRow, TableWindow } from '../model/tables.ts';
 import type { ApiAccess } from './api-access.ts';
@@ -96,8 +97,9 @@ class TableView {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { kind, namespace, filter, at } = this.#request;
+    const labelSelector = isSelector(filter) ? filter.trim() : '';
     if (at !== '') {
-      this.#list = pastTable(this.#record, kind, namespace, Date.parse(at));
+      this.#list = pastTable(this.#record, kind, namespace, Date.parse(at), parseLabelSelector(labelSelector));
       this.bell.ring();
       return;
     }
@@ -108,12 +110,7 @@ class TableView {
       this.bell.ring();
     });
     this.#list = list;
-    await list.run(
-      this.#api.client,
-      ref,
-      { namespace, labelSelector: isSelector(filter) ? filter.trim() : '' },
-      signal,
-    );
+    await list.run(this.#api.client, ref, { namespace, labelSelector }, signal);
   }
 }
 

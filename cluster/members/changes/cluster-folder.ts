@@ -56,7 +56,9 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     const to = freeDataDir(folder);
     await removeAsRoot([to]); // remove the remains of an interrupted copy
     makeFolderSync(to, 0o700);
-    const names = namesIn(from).filter((name) => /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/.test(name));
+    const names = namesIn(from).filter((name) =>
+      /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/.test(name),
+    );
     await copyAsRoot(
       names.map((name) => join(from, name)),
       to,

@@ -37,7 +37,11 @@ export function Review({ view: { link }, wish, close, onApplied = close }: Revie
   if (tried.value !== text) {
     tried.value = text;
     failure.value = '';
-    send(true).then((found) => (draft.value = found), fail);
+    // ignore a late answer to an earlier dry run
+    send(true).then(
+      (found) => tried.value === text && (draft.value = found),
+      (error: Error) => tried.value === text && fail(error),
+    );
   }
   const isNothing = draft.value?.differences.length === 0;
   return (
