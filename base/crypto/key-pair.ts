@@ -30,7 +30,7 @@ export function certificateOf({ cert, key }: KeyPair): X509Certificate | undefin
   }
 }
 
-/** Reads a certificate and its key, and never mixes two sides of a renewal. The caller checks that they match. */
+/** Reads a certificate and its key: during a renewal, both old or both new. The caller checks that they match. */
 export function readPairFiles(paths: PairPaths, read = (path: string) => readFileSync(path, 'utf8')): KeyPair {
   if (paths.next === undefined) return { cert: read(paths.cert), key: read(paths.key) };
   const key = read(paths.key);

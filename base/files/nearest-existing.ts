@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 /** Returns the path itself, or else the nearest folder above it that exists and that this user can see. */
 export function nearestExisting(path: string): string {
   try {
-    statSync(path); // unlike `existsSync`, this asks as the effective user
+    statSync(path); // unlike `existsSync`, this uses the effective user's permissions
     return path;
   } catch {
     return dirname(path) === path ? path : nearestExisting(dirname(path));

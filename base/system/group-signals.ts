@@ -28,7 +28,7 @@ class Probe {
 }
 
 /**
- * Tells a signal to the whole process group from a signal to this process alone. A signal handler cannot see the
+ * Finds out whether a signal was sent to the whole process group, or only to this process. A handler cannot see the
  * difference, so this class asks a second process in the group.
  */
 export class GroupSignals {

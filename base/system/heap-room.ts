@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 
-/** Reading the heap's size takes a call into V8, so one reading serves for this many bytes. */
+/** Reading the heap's size is slow, so we read it again only after callers have asked for this many bytes. */
 const bytesPerReading = 256 * 1024;
 let bytesSinceReading = 0;
 let hasRoom = true;

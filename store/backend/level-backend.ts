@@ -68,7 +68,7 @@ function openError(location: string, error: unknown): BackendError {
   if (cause?.code === 'LEVEL_LOCKED') {
     return new BackendError('in-use', `the store ${location} is in use by another process`, { cause: error });
   }
-  // the path must not decide: a folder may have a name such as "corruption-test"
+  // remove the path before matching, because a folder may have a name such as "corruption-test"
   const reason = detail.replaceAll(location, '');
   if (/no space left/i.test(reason)) {
     const advice = 'no acknowledged write is lost; free space on its file system, then start the member again';
@@ -90,7 +90,7 @@ async function refuseDamagedTables(location: string): Promise<void> {
   }
 }
 
-/** Throws if `name` is no database although tables exist. Opening it would create an empty one, and delete them. */
+/** Throws if the database `name` is missing but table files exist. Opening it would start empty and delete them. */
 async function refuseOrphanedTables(directory: string, name: string): Promise<void> {
   if (!isMissing(join(directory, name, 'CURRENT'))) return;
   for (const database of (await readdir(directory)).filter((file) => /^db-\d+$/.test(file))) {
@@ -355,7 +355,8 @@ export class LevelBackend implements Backend {
       this.#logBytes = 0;
     });
     await compacting;
-    // LevelDB reports a failed compaction only at the next write. A full log is left to `#write`
+    // LevelDB reports a failed compaction only at the next write, so write now. Skip that if the log is full,
+    // because LevelDB could then close it without a sync
     await this.#enqueueWrite(async () => {
       if (this.#logBytes <= logBytesMax) await this.#db.put(formatKey, Uint8Array.of(formatVersion));
     });

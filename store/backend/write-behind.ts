@@ -90,7 +90,7 @@ export class WriteBehind {
     return this.#queuedBytes + this.#staged.bytes;
   }
 
-  /** Adds a change that belongs to the next `commit`. No other change may have the same key. */
+  /** Adds a change that belongs to the next `commit`. For a key that changes often, use `stageLatest` instead. */
   stage(op: WriteOp): void {
     this.#staged.ops.push(op);
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;

@@ -93,7 +93,7 @@ export class RecordLog {
     return Math.max(noPosition, this.#at(position).previous(position & slotMask));
   }
 
-  /** Clears the record's link to its previous record. Call it after the previous record was dropped. */
+  /** Clears the record's link to its previous record. Call it when the previous record is dropped. */
   forgetPrevious(position: Position): void {
     this.#at(position).setPrevious(position & slotMask, noPosition);
   }

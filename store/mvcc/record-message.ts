@@ -1,6 +1,7 @@
 /**
  * Writes and reads a record as etcd's protobuf message `mvccpb.KeyValue`. Memory, the database and range responses
- * share these bytes. The generated codec would need an extra copy to write, and two views to read.
+ * share these bytes. The generated codec is slower: it would copy each record to write it, and create views of its
+ * key and value to read it.
  */
 import { latin1Of } from '../../base/text/latin1.ts';
 import { WireReader } from '../../wire/proto/wire-reader.ts';

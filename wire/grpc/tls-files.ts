@@ -74,7 +74,7 @@ export async function tlsFromFiles(
       ca: ca === undefined ? undefined : readCa(ca),
       client: client && readPair(client),
     };
-    // only TLS reads the whole chain, and it must not throw later, when a connection arrives
+    // `readPair` checks only the first certificate. Parse the whole chain now, so that a bad one fails this reload
     if (isReload)
       for (const pair of [pem, pem.client]) createSecureContext({ cert: pair?.cert, key: pair?.key, ca: pem.ca });
     const revoked =

@@ -33,7 +33,7 @@ export class FloodGuard {
     this.#newUntilMs = nowMs + windowMs;
   }
 
-  /** True if the stream was opened in the current second. The limit of concurrent streams bounds the older ones. */
+  /** True if the stream was opened in the current second. Older streams are too few for a flood of resets. */
   isNew(streamId: number, nowMs: number): boolean {
     return streamId >= this.#firstNewId && nowMs < this.#newUntilMs;
   }

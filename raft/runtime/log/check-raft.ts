@@ -40,7 +40,7 @@ export interface RaftReport {
 /** Checks the state machine's data in a snapshot; throws if the data is invalid. */
 export type CheckImage = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 
-/** Throws `error` if it says nothing about the data. */
+/** Turns an error into a fault. Rethrows errors such as EACCES, which do not mean that the data is damaged. */
 function faultOf(path: string, error: unknown): RaftFault {
   if (isAccessError(error)) throw error;
   if (error instanceof CorruptFileError) {

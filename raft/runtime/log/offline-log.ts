@@ -119,7 +119,7 @@ export async function checkOfflineLog(
   applied: LogIndex,
   log: Log,
 ): Promise<void> {
-  // a start would create the folder
+  // a missing `snap` folder counts as empty, because a starting member would create it
   const disk = isMissing(join(dataDir, 'snap'))
     ? { ...readOnlyDisk, readdir: () => Promise.resolve([]) }
     : readOnlyDisk;

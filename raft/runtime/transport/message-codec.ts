@@ -1,4 +1,4 @@
-// this entry omits the native string decoder, which costs more than it saves for our few short strings
+// this import path omits the native string decoder, which costs more than it saves for our few short strings
 import { Packr } from 'msgpackr/pack';
 import type { Entry, EntryType, Message, MessageType, SnapshotMeta } from '../../core/types.ts';
 import { messageOf } from '../../../base/message-of.ts';

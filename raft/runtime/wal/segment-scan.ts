@@ -74,8 +74,8 @@ function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number,
 }
 
 /**
- * Searches for valid records after the bad record at `from`. Returns the first one that belongs to a later write, or
- * else the first one found.
+ * Searches for valid records after a bad one, from offset `from`. Returns the first one that belongs to a later write,
+ * or else the first one found.
  */
 function nextRecord(bytes: Buffer, from: number, salt: number): { at: number; record: ReadRecord } | undefined {
   let first: { at: number; record: ReadRecord } | undefined;

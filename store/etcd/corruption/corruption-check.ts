@@ -53,8 +53,8 @@ export class CorruptionCheck {
   }
 
   /**
-   * Checks after an election, and when a peer has connected. A peer that was put back from an old copy and wrote alone
-   * has entries with the leader's terms and indexes, so Raft accepts its log.
+   * Checks after an election, and when a peer has connected. A peer that was started from an old copy of its data and
+   * ran alone can have different entries under the leader's terms and indexes. Raft does not notice that.
    */
   #maybeCheckNewContacts(): void {
     const { node, machine, clock } = this.#context;

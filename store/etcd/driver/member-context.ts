@@ -35,7 +35,7 @@ export interface MemberContext {
   readonly machine: StoreMachine;
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
-  /** long ranges take turns, so that many of them delay heartbeats no more than one does */
+  /** lets one large range read work per event loop turn, so that many delay heartbeats no more than one does */
   readonly rangeTurns: OnePerTurn;
   readonly lessor: Lessor;
   readonly hub: WatchHub;

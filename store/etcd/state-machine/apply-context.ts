@@ -12,7 +12,7 @@ export type AuthEvent =
   | { readonly kind: 'forget'; readonly user: string }
   | { readonly kind: 'disabled' };
 
-/** Is notified when a command changes something other than keys: leases, alarms, members or authentication. */
+/** Is notified when a command runs a transaction, or changes leases, alarms, members or authentication. */
 export interface ApplyObserver {
   ranTxn(result: TxnResult): void;
   leaseStarted(lease: Lease): void;

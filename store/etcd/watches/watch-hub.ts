@@ -292,7 +292,7 @@ export class WatchHub {
   }
 
   /**
-   * Alternates between the watcher that is next in turn, so that none starves, and the one that lags most. That one
+   * Alternates between the watcher that is next in turn, so that none starves, and the one that lags most. The latter
    * catches up with the others, which then share its scan. Returns Infinity if no watcher can receive events.
    */
   #nextSliceStart(): number {
