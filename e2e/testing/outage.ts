@@ -19,7 +19,7 @@ const recoveryTimeoutMs = 120_000;
 export function converged(status: ClusterStatus): boolean {
   const [first, ...others] = status.replicas;
   return (
-    status.replicas.every((replica) => replica.health === 'healthy') &&
+    status.replicas.every((replica) => replica.health === 'healthy' && replica.hash !== null) &&
     status.replicas.filter((replica) => replica.role === 'leader').length === 1 &&
     others.every((other) => other.revision === first?.revision && other.hash === first?.hash)
   );

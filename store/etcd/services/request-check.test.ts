@@ -92,3 +92,16 @@ void t.test('checkPut and checkRange refuse invalid requests with etcd’s messa
   );
   t.end();
 });
+
+void t.test('checkTxn limits the nesting whatever the operation limit, also behind another operation', (t) => {
+  const check = (depth: number, beside = {}): string => {
+    let op: object = put('a');
+    for (let level = 1; level < depth; level++) op = txn([op]);
+    const request = codec.decode(codec.encode({ success: [op] }));
+    Object.assign(request.success[0]!, beside);
+    return textOf(() => checkTxn(request, 10_000));
+  };
+  const tooMany = 'too many operations in txn request';
+  t.strictSame([check(500), check(501), check(501, del('b'))], ['ok', tooMany, tooMany]);
+  t.end();
+});

@@ -5,6 +5,8 @@ import { etcdError } from '../state-machine/errors.ts';
 
 const sortOrderMax = 2;
 const sortTargetMax = 4;
+/** A transaction that is nested much deeper could overflow the stack of some members, but not of others. */
+const txnDepthMax = 500;
 
 export function checkRange(r: RangeRequest): void {
   if (r.key.length === 0) throw etcdError('empty-key');
@@ -27,28 +29,29 @@ export function checkDelete(d: { key: Uint8Array }): void {
  * operation limit is its parent's limit minus its parent's number of operations.
  */
 export function checkTxn(t: TxnRequest, maxOps: number): void {
-  checkShape(t, maxOps);
+  checkShape(t, maxOps, 1);
   if (mayOverlap(t.success)) checkOverlaps(t.success);
   if (mayOverlap(t.failure)) checkOverlaps(t.failure);
 }
 
 const mayOverlap = (ops: readonly RequestOp[]): boolean => ops.length > 1 || ops[0]?.requestTxn !== undefined;
 
-function checkShape(t: TxnRequest, maxOps: number): void {
+function checkShape(t: TxnRequest, maxOps: number, depth: number): void {
   const ops = Math.max(t.compare.length, t.success.length, t.failure.length);
-  if (ops > maxOps) throw etcdError('too-many-ops');
+  if (ops > maxOps || depth > txnDepthMax) throw etcdError('too-many-ops');
   for (const c of t.compare) if (c.key.length === 0) throw etcdError('empty-key');
-  for (const op of t.success) checkOp(op, maxOps - ops);
-  for (const op of t.failure) checkOp(op, maxOps - ops);
+  for (const op of t.success) checkOp(op, maxOps - ops, depth);
+  for (const op of t.failure) checkOp(op, maxOps - ops, depth);
 }
 
-function checkOp(op: RequestOp, maxOps: number): void {
+function checkOp(op: RequestOp, maxOps: number, depth: number): void {
+  // an invalid message can set several fields of the oneof, and the decoder keeps them all
+  if (op.requestTxn) checkShape(op.requestTxn, maxOps, depth + 1);
   if (op.requestRange) checkRange(op.requestRange);
   else if (op.requestPut) checkPut(op.requestPut);
   else if (op.requestDeleteRange) checkDelete(op.requestDeleteRange);
-  else if (op.requestTxn) checkShape(op.requestTxn, maxOps);
   // the operation is empty
-  else throw etcdError('key-not-found');
+  else if (!op.requestTxn) throw etcdError('key-not-found');
 }
 
 interface Touched {

@@ -140,7 +140,7 @@ export class TestCluster {
     return eventually('the members converge', () => {
       const found = this.running.map((member) => member.describe());
       const same = new Set(found.map((d) => `${d.revision}/${d.appliedIndex}/${d.compactRevision}`));
-      return same.size === 1 ? found : undefined;
+      return same.size === 1 && found.every(({ hash }) => hash !== null) ? found : undefined;
     });
   }
 
