@@ -66,7 +66,7 @@ async function start(
   return Object.assign(member, { name, url, peerUrl, port: Number(new URL(url).port) });
 }
 
-/** Starts a cluster of real etcd or Kuorum members, with the same flags for both. Resolves when all members answer. */
+/** Starts a cluster of real etcd or Kuorum members, with the same flags for both. Resolves when all are ready. */
 export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProcesses> {
   const { program, count = 1, flags = [], tls, existing } = options;
   const folder = mkdtempSync(join(scratch, 'kuorum-etcd-'));

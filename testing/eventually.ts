@@ -10,7 +10,7 @@ type Check<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
  * Calls `check` until its result is truthy, and returns that. After `timeoutMs`, throws an error that mentions `what`.
- * The default timeout is long enough for busy machines. Pass a timeout only in performance tests.
+ * The default timeout is long enough for busy machines. Pass a shorter one only in performance tests.
  */
 export function eventually(what: string, check: Check<boolean>, timeoutMs?: number): Promise<void>;
 export function eventually<T>(what: string, check: Check<T>, timeoutMs?: number): Promise<T>;

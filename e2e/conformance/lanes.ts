@@ -17,7 +17,7 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
     while (waiting.length > 0 && !isStopped()) {
       // batches get smaller towards the end, so that the lanes finish at about the same time
       const size = count === 1 ? batchTestsMax : Math.ceil(waiting.length / count / 2);
-      // skip neighbors, because slow tests have similar names and would keep one lane busy long after the others
+      // take every n-th test: slow tests are adjacent in the list, and a batch of them would end long after the rest
       const batch = waiting.filter((_, i) => i % count === 0).slice(0, Math.min(size, batchTestsMax));
       waiting = waiting.filter((name) => !batch.includes(name));
       await run(batch);

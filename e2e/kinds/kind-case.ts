@@ -32,7 +32,7 @@ export interface KindGroup {
   readonly name: string;
   /** groups that refer to the same settings object share a server */
   readonly server?: ServerSettings;
-  /** true if the group tests managedFields. Otherwise they are not compared */
+  /** true if the group tests managedFields. Otherwise that field is not compared */
   readonly managedFields?: boolean;
   /** true to retry writes that get "404 page not found", because a new CRD may not be served yet */
   readonly waitsForDefinitions?: boolean;

@@ -42,7 +42,7 @@ async function columnsOf(send: Send, path: string, verbs: readonly string[]): Pr
 
 /**
  * Returns the served resources. Leaves out a resource's alpha or beta version if discovery lists another version first,
- * because that version's entry is used for both.
+ * because Kuorum uses the first version's entry for both.
  */
 export async function readResources(send: Send): Promise<ResourceFacts[]> {
   const facts: ResourceFacts[] = [];

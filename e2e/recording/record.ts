@@ -15,7 +15,7 @@ import type { TimedLine } from './terminal-svg.ts';
 const rows = 24;
 const columns = 104;
 const typingMs = 30;
-/** The longest pause in the recording. */
+/** The longest pause before a line of output. Longer ones are shortened. */
 const pauseMsMax = 900;
 const picture = 'docs/pictures/session.svg';
 

@@ -30,8 +30,8 @@ const placedPod = (name: string, nodeName: string, priority: number, group?: str
 
 /**
  * Makes gangs that compete for scarce resources. Each has its own priority, so that their order is deterministic.
- * Preemption is deterministic only on a single node. With several nodes, we prevent it by giving the placed pods the
- * highest priority.
+ * Preemption is deterministic only on a single node. With several nodes, the placed pods get the highest priority, so
+ * that none is preempted.
  */
 export function randomGangs(seed: number): RandomGangs {
   const dice = new Dice(seed);

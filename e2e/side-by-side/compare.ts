@@ -16,7 +16,7 @@ const pollMs = 500;
 const quietMs = 3_000;
 const timeoutMs = 60_000;
 
-/** Waits until both clusters are settled and have only `known` differences. Returns all differences. */
+/** Waits until both clusters have settled with only `known` differences, or time is up. Returns all differences. */
 async function settle(clusters: readonly [MixedCluster, MixedCluster], known: readonly string[]): Promise<string[]> {
   const read = (): Promise<State[]> => Promise.all(clusters.map(({ admin }) => settledState(admin, namespace)));
   const endMs = systemClock.monotonicMs() + timeoutMs;

@@ -1,6 +1,6 @@
 /**
  * The user-visible state of a namespace once it has settled.
- * It omits names, times and addresses, which differ between clusters.
+ * It omits generated names, times and addresses, which differ between clusters.
  */
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../api/types/apps-v1.ts';
 import type { Job } from '../../api/types/batch-v1.ts';

@@ -24,7 +24,7 @@ export const namespace = 'play';
 const deploymentNames = ['web', 'api'] as const;
 const setNames = ['db', 'queue'] as const;
 const images = ['app:1', 'app:2', 'app:3'];
-/** in the simulator, pods with this annotation run but never become ready */
+/** on simulated nodes, pods with this annotation run but never become ready */
 const unready = { 'kuorum.dev/simulate': 'ready=false' };
 
 const template = (app: string, more: object = {}): object => ({

@@ -77,7 +77,7 @@ export class Load {
       await this.#abandon(`${books}?watch=1`, i);
     }
     await this.#call('GET', `/openapi/v3/apis/${group}/v1`);
-    // gives the garbage collector time to start watching the new resource
+    // gives the cluster's garbage collector time to start watching the new resource
     await sleep(10_000);
     await this.#delete(`${definitions}/books.${group}`);
   }

@@ -94,7 +94,7 @@ const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /**
  * Steps, run as root, that test Kuorum as a system-wide systemd service. The service must work without a login session
- * for its user, and without the npm package that it uses to notify systemd.
+ * for its user, and without node-unix-socket, the npm package through which Kuorum usually notifies systemd.
  */
 const unitSession: readonly Step[] = [
   {

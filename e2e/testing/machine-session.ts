@@ -6,7 +6,7 @@ import type { TestMachine } from './test-machines.ts';
 
 /**
  * Returns the steps of a Markdown page's `console` blocks whose prompts name a machine: `a$ kuorum status`.
- * The machine's name is appended to each command.
+ * Each command ends with a shell comment that names its machine: `kuorum status # on a`.
  */
 export const machineSessionOf = (page: string): Step[] =>
   sessionOf(readFileSync(page, 'utf8').replace(/^(\w)\$ (.*?)(?: +#.*)?$/gm, '$ $2 # on $1')).filter(({ command }) =>

@@ -3,7 +3,7 @@ import type { Test } from 'tap';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
 /**
- * A command line is killed after this time. It exceeds the commands' own timeouts, because busy machines are slow.
+ * A command line is killed after this time. It is longer than the `--timeout=150s` that tests pass to kubectl.
  */
 const timeoutMs = 180_000;
 const outputBytesMax = 8 * 1024 * 1024;

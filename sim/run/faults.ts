@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** Flips a bit in a received snapshot as soon as the member starts to read it. After the restore, the file is gone. */
+/** Flips a bit in a received snapshot when the member starts to read it. Later is too late: the file is deleted. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

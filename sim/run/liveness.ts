@@ -81,7 +81,7 @@ function settles(parts: LivenessParts): boolean {
 }
 
 /**
- * Requests that need a quorum but change nothing: a read, a delete of a missing key, and a lease query for the leader.
+ * Requests that need the leader but change nothing: a read, a delete of a missing key, and a query of a lease's TTL.
  */
 const quorumRequests: readonly (readonly [method: string, request: object])[] = [
   ['KV/Range', { key: bytesOf('nobody') }],

@@ -24,7 +24,7 @@ export interface RunConfig {
   readonly segmentBytes: number;
   /** false if the membership may change even while members are down */
   readonly strictReconfigCheck: boolean;
-  /** at this time the load stops, no more faults begin, and all faults are undone */
+  /** at this time all scheduled faults end, and clients switch from random requests to plain puts */
   readonly safetyMs: number;
   /** the run lasts at least this long */
   readonly totalMs: number;

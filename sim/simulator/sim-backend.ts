@@ -25,8 +25,7 @@ async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIt
 
 /**
  * The database of one simulated machine. It outlives the machine's processes. It gives LevelDB's guarantees, without
- * files.
- * A power failure may lose the newest unsynced writes, but never a part of a write.
+ * files: a power failure may lose the newest unsynced writes, but never a part of a write.
  */
 export class BackendStore {
   readonly #disk: SimDisk;

@@ -154,8 +154,8 @@ export interface SimCluster {
   /** empties the disk of a member that is down */
   wipe(place: Place): void;
   /**
-   * Returns the content of a running member's store. Two members with equal revision and compactRevision must have the
-   * same hash. With equal appliedIndex, all fields must be equal. This reads the whole store.
+   * Returns the revisions of a running member's store, and a hash of its keys, leases, members, alarms and users.
+   * If two members have the same appliedIndex, all fields must be equal. This reads the whole store.
    */
   stateOf(place: Place): StoreState | undefined;
 }

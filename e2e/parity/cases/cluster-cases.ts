@@ -249,7 +249,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    // an invalid action is not tested, because etcd crashes
+    // an invalid action is not tested, because it crashes etcd
     'alarm type NONE',
     async (s) => {
       await s.call('Maintenance/Alarm', { action: action.activate, memberID: s.identity.memberId, alarm: 0 });

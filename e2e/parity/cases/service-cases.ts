@@ -6,7 +6,7 @@ import type { RangeIn, Session } from '../session.ts';
 
 const name = Buffer.from('n');
 const lock = (s: Session, lease: bigint): Promise<object | undefined> => s.call('/v3lockpb.Lock/Lock', { name, lease });
-/** Waits until the second client, whose lease is 8, is in the queue. */
+/** Waits until the second client, whose lease is 8, is queued for the lock or election. */
 const inLine = (s: Session): Promise<void> =>
   eventually('the second is in line', async () => {
     const { count } = await s.quietly<RangeResponse>('KV/Range', { key: 'n/8' });

@@ -89,7 +89,7 @@ export const deploymentSteps: readonly Step[] = [
   rolledOut,
   // the old pods are deleted in the background
   [untilMatches('kubectl get rs,pods -l app=app -o name | wc -l', '^ *3$'), /3/],
-  // the three ways to delete a Deployment
+  // the other two ways to delete a Deployment: orphan and foreground
   ['kubectl delete deploy app --cascade=orphan', /deleted/],
   ['kubectl get rs,pods -l app=app -o name', /^replicaset.apps\/app-\S+\npod\/app-\S+\npod\/app-\S+$/],
   [withStdin(manifest(), 'kubectl apply -f -'), /created/],
