@@ -81,9 +81,10 @@ export function hydrophoneOutcomes(folder: string): TestOutcome[] {
   };
   return report.testsuites.testsuite.testcase.flatMap(({ name, status, time, failure }): TestOutcome[] => {
     const test = name.replace(/^\[It\] /, '');
-    if (test === name || status === 'skipped') return [];
+    // the suite's setup and teardown steps have no `[It]`, and count only if they fail
+    if (status === 'skipped' || (test === name && status === 'passed')) return [];
     const seconds = Number(Number(time).toFixed(1));
     if (status === 'passed') return [{ name: test, outcome: 'passed', seconds }];
-    return [{ name: test, outcome: 'failed', seconds, reason: JSON.stringify(failure).slice(0, 600) }];
+    return [{ name: test, outcome: 'failed', seconds, reason: JSON.stringify(failure ?? status).slice(0, 600) }];
   });
 }

@@ -1,4 +1,8 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import t from 'tap';
+import { hydrophoneOutcomes } from './hydrophone.ts';
 import { obstacleOf } from './obstacles.ts';
 import { areaOf, countOutcomes, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import { setOf } from './sets.ts';
@@ -63,6 +67,26 @@ void t.test('parseReport leaves out suite-level Ginkgo nodes and tests outside t
     [],
   );
   t.throws(() => parseReport('{}', isListed), /not a report of Ginkgo/);
+});
+
+void t.test('parseReport reports a failed setup of the suite', async (t) => {
+  const failed = spec('', 'failed', 'no nodes', 'SynchronizedBeforeSuite');
+  const outcomes = parseReport(reportOf({ ...failed, ContainerHierarchyTexts: null, LeafNodeText: '' }), isListed);
+  const reason = 'no nodes [test/e2e/apps/job.go:7]';
+  t.strictSame(outcomes, [{ name: '[SynchronizedBeforeSuite]', outcome: 'failed', reason }]);
+});
+
+void t.test('hydrophoneOutcomes reports a failed setup of the suite', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-junit-'));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const report = `<testsuites><testsuite>
+    <testcase name="[SynchronizedBeforeSuite]" status="failed" time="1"><failure>no nodes</failure></testcase>
+    <testcase name="[SynchronizedAfterSuite]" status="passed" time="1"/>
+  </testsuite></testsuites>`;
+  writeFileSync(join(folder, 'junit_01.xml'), report);
+  t.strictSame(hydrophoneOutcomes(folder), [
+    { name: '[SynchronizedBeforeSuite]', outcome: 'failed', seconds: 1, reason: '"no nodes"' },
+  ]);
 });
 
 void t.test('mergeOutcomes keeps the earlier results of tests that did not run this time', async (t) => {

@@ -66,15 +66,22 @@ function reasonOf({ Failure }: SpecReport): string | undefined {
   return `${message.slice(0, reasonCharactersMax)}${at}`;
 }
 
-/** Returns the report's tests that `isListed` accepts, sorted by name. Throws if `text` is not a report. */
+/**
+ * Returns the report's tests that `isListed` accepts, and any failed setup or teardown, sorted by name. Throws if
+ * `text` is not a report.
+ */
 export function parseReport(text: string, isListed: (name: string) => boolean): TestOutcome[] {
   const suites = JSON.parse(text) as unknown;
   if (!Array.isArray(suites)) throw new Error('not a report of Ginkgo: an array of suites is expected');
-  const outcomes = (suites as SuiteReport[])
-    .flatMap(({ SpecReports }) => SpecReports ?? [])
-    .flatMap(testOutcome)
-    .filter(({ name }) => isListed(name));
-  return outcomes.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const specs = (suites as SuiteReport[]).flatMap(({ SpecReports }) => SpecReports ?? []);
+  const outcomes = specs.flatMap(testOutcome).filter(({ name }) => isListed(name));
+  return [...outcomes, ...specs.flatMap(suiteFailure)].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Reports a failed setup or teardown. After a failed setup no test runs, so no test would show the failure. */
+function suiteFailure(spec: SpecReport): TestOutcome[] {
+  if (spec.LeafNodeType === 'It' || outcomeOf(spec) !== 'failed') return [];
+  return [{ name: `[${spec.LeafNodeType}]`, outcome: 'failed', reason: reasonOf(spec) ?? spec.State }];
 }
 
 function testOutcome(spec: SpecReport): TestOutcome[] {
