@@ -16,7 +16,13 @@ export function scriptFlags(script, config) {
     process.exit(0);
   }
   try {
-    return parseArgs(config);
+    const parsed = parseArgs(config);
+    for (const [name, value] of Object.entries(parsed.values)) {
+      // a script would run nothing for NaN rounds or minutes, and report success
+      const isNumeric = /^[\d.]+$/.test(String(config.options[name]?.default));
+      if (isNumeric && Number.isNaN(Number(value))) refuseUsage(`--${name} must be a number, not ${value}`);
+    }
+    return parsed;
   } catch (error) {
     return refuseUsage(error.message);
   }

@@ -3,7 +3,7 @@
  * Rounds alternate between API requests and streams (broken exec, attach and port-forward connections). To run just one
  * of the two, pass `--only requests` or `--only streams`.
  */
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { refuseUsage, scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { FuzzSession, type Failure } from './session.ts';
@@ -91,6 +91,7 @@ async function streams(): Promise<void> {
 }
 
 const parts = { requests, streams };
+if (values.only !== undefined && !(values.only in parts)) refuseUsage('--only must be requests or streams');
 while (isTime()) {
   for (const [name, run] of Object.entries(parts)) {
     if (values.only !== undefined && values.only !== name) continue;

@@ -93,7 +93,7 @@ export async function mainFlow(
   t.notOk(survivors.includes(victim));
 
   await session.play(t, [['kubectl delete deployment web', /deployment.apps "web" deleted/]]);
-  await untilPrints(session, 'kubectl get deployments,rs,pods -o name | wc -l', /^0$/m);
+  await untilPrints(session, 'kubectl get deployments,rs,pods -o name 2>&1 | wc -l', /^0$/m);
   t.pass('the Deployment’s ReplicaSets and pods were deleted with it');
   await watch.sees(/ADDED +web +0\/10[^]*MODIFIED +web +10\/10 +10 +10[^]*DELETED +web/);
   t.pass('kubectl get -w showed the creation, readiness and deletion');
