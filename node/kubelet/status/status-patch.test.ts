@@ -7,9 +7,9 @@ const pod = { group: '', version: 'v1', kind: 'Pod' };
 const since = '2026-01-01T00:00:00Z';
 
 /** The status after the API server has applied the patch. */
-function applied(before: PodStatus, wanted: PodStatus): unknown {
+function applied(before: PodStatus, wanted: PodStatus, stored = before): unknown {
   const patch = statusPatch(before, wanted);
-  const object = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, status: before };
+  const object = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, status: stored };
   return patch === undefined
     ? 'unchanged'
     : applyPatch(object, parsePatch(Buffer.from(JSON.stringify({ status: patch })), 'strategic'), pod, 'Ignore').object[
@@ -30,6 +30,7 @@ const cases: [name: string, before: PodStatus, wanted: PodStatus, after: unknown
     { conditions: [ready, others] },
     [ready, others],
   ],
+  ['only the phase changes', { conditions: [others] }, { phase: 'Failed', conditions: [others] }, [others]],
   ['no change', { conditions: [others, ready] }, { conditions: [ready, others] }, 'unchanged'],
 ];
 for (const [name, before, wanted, after] of cases) {
@@ -46,4 +47,14 @@ for (const [name, before, wanted, after] of cases) {
 void t.test('statusPatch: a new address replaces the old one', async (t) => {
   t.strictSame(applied(ips('10.0.0.1'), ips('10.0.0.2')), ips('10.0.0.2'));
   t.equal(applied(ips('10.0.0.2'), ips('10.0.0.2')), 'unchanged');
+});
+
+void t.test('statusPatch: a readiness gate that a controller has just set is not reverted', async (t) => {
+  const stale = { ...others, status: 'False' };
+  const stored = { conditions: [unready, others] };
+  const after = applied({ conditions: [unready, stale] }, { conditions: [ready, stale] }, stored) as PodStatus;
+  t.strictSame(
+    after.conditions?.map(({ status }) => status),
+    ['True', 'True'],
+  );
 });

@@ -11,7 +11,10 @@ export function statusPatch(before: PodStatus | undefined, wanted: PodStatus): o
     hostIPs: withDeleteDirectives(before?.hostIPs, wanted.hostIPs),
     podIPs: withDeleteDirectives(before?.podIPs, wanted.podIPs),
   };
-  return isSame(inOrder(before), inOrder(patch)) ? undefined : patch;
+  if (isSame(inOrder(before), inOrder(patch))) return undefined;
+  // Conditions that `wanted` reuses from `before` belong to other components, which may have changed them since.
+  const foreign = wanted.conditions?.filter((each) => before?.conditions?.includes(each)).map(({ type }) => type);
+  return { ...patch, conditions: patch.conditions?.filter(({ type }) => !foreign?.includes(type)) };
 }
 
 const clearable = ['reason', 'message'] as const;
