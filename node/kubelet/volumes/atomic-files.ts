@@ -79,10 +79,12 @@ async function writeVersion(folder: string, files: VolumeFiles, access: Access, 
   const link = join(folder, '..data');
   const data = join(folder, version);
   await rm(data, { recursive: true, force: true });
-  await mkdir(data, { recursive: true, mode: 0o755 });
+  await mkdir(data, { recursive: true });
+  await chmod(data, 0o755); // every user of the container must be able to enter the folders, whatever our umask is
   for (const [path, file] of files) {
     const target = join(data, inside(path));
     await mkdir(dirname(target), { recursive: true });
+    for (let dir = dirname(target); dir.length > data.length; dir = dirname(dir)) await chmod(dir, 0o755);
     await writeFile(target, file.data);
     await chmod(target, file.mode ?? access.mode);
     if (file.user !== undefined) await changeOwner(target, file.user, -1);

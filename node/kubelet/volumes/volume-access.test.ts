@@ -165,3 +165,11 @@ void t.test('writeAtomically completes a write that was interrupted before it cr
   await writeAtomically(folder, files, { mode: 0o644 });
   t.equal((await stat(join(folder, 'key'))).size, 1);
 });
+
+void t.test('writeAtomically lets every user enter its folders, whatever the umask is', async (t) => {
+  const folder = await folderOf(t);
+  const umask = process.umask(0o027);
+  t.teardown(() => void process.umask(umask));
+  await writeAtomically(folder, new Map([['a/b/key', { data: Buffer.from('a'), mode: undefined }]]), { mode: 0o644 });
+  for (const path of ['..data', 'a', 'a/b']) t.equal((await stat(join(folder, path))).mode & 0o777, 0o755, path);
+});
