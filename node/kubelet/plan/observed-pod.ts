@@ -88,6 +88,10 @@ export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock:
   ),
 });
 
+/** A runtime that has lost track of a container may report exit code 0, which must not count as success. */
+const failedIfUnknown = (found: ObservedContainer): ObservedContainer =>
+  found.state === containerState.unknown ? { ...found, exitCode: 137, reason: 'ContainerStatusUnknown' } : found;
+
 /** Reads all sandboxes and containers of a pod from the runtime. */
 export async function observePod(cri: CriClient, uid: string): Promise<ObservedPod> {
   const listed = await cri.call('ListPodSandbox', { filter: { labelSelector: { [podLabels.uid]: uid } } });
@@ -105,6 +109,6 @@ export async function observePod(cri: CriClient, uid: string): Promise<ObservedP
     : await containersOf(cri, uid);
   return {
     sandboxes: sandboxes.map(({ status }) => status).sort(newestFirst),
-    containers: containers.sort(newestFirst),
+    containers: containers.map(failedIfUnknown).sort(newestFirst),
   };
 }

@@ -115,3 +115,15 @@ void t.test('a sandbox failure that the kubelet finds itself is not reported as 
   await eventually('the failure is reported', () => messages.length > 0);
   t.equal(messages[0], 'Failed to create pod sandbox: no such class');
 });
+
+void t.test('a container in an unknown state does not make its pod succeed', async (t) => {
+  const sandbox = { id: 's', state: sandboxState.notReady, annotations: {} };
+  const containersStatuses = [found('c', containerState.unknown)];
+  const call = async () => ({ items: [sandbox], status: sandbox, timestamp: 1, containersStatuses });
+  const probes = { forget: () => {}, results: () => ({}) };
+  const { workers, stored } = runPod(t, 'app', longPull(t), { cri: { call }, probes });
+  workers.set({ ...stored.pod, spec: { containers: [{ name: 'c', image: 'app' }], restartPolicy: 'Never' } });
+  const phase = () => workers.withLatestStatus(stored.pod).status?.phase;
+  await eventually('the pod has a phase', () => phase() !== undefined);
+  t.equal(phase(), 'Failed');
+});
