@@ -61,3 +61,17 @@ void t.test('a refused request counts as demand, so that a level without queues 
   t.equal(await level.wait({ flow: 'f', schema: 's', seats: 1, waitMsMax: 1, signal }), 'concurrency-limit');
   t.equal(level.takePeakSeats(), 1);
 });
+
+void t.test('a request starts as soon as a larger one in front of it is cancelled', async (t) => {
+  const level = new PriorityLevel(configuration, new TestClock());
+  level.reconfigure(configuration, { nominal: 4, min: 4, max: 4 });
+  level.tryStart(1);
+  const large = new AbortController();
+  const request = { flow: 'f', schema: 's', waitMsMax: 15_000 };
+  // one large request for each queue of the flow
+  for (let i = 0; i < 4; i++) void level.wait({ ...request, seats: 4, signal: large.signal });
+  void level.wait({ ...request, seats: 1, signal: new AbortController().signal });
+  t.equal(level.counts.executingRequests, 1);
+  large.abort();
+  t.equal(level.counts.executingRequests, 2);
+});

@@ -44,7 +44,7 @@ export interface LevelCounts {
 
 /**
  * The seats of a priority level, and the queues for them. Taking a free seat only increments counters.
- * Queues matter only when all seats are taken. The queue that has used the least seat time is served first.
+ * A request queues if it does not fit, or if others wait. The queue that has used the least seat time is served first.
  */
 export class PriorityLevel {
   readonly name: string;
@@ -98,7 +98,7 @@ export class PriorityLevel {
     const wanted = limitResponse?.type === 'Queue' ? (limitResponse.queuing?.queues ?? 64) : 0;
     const makeQueue = (): Queue => ({ waiting: [], executing: 0, seatsInUse: 0, virtualWork: 0 });
     while (this.#queues.length < wanted) this.#queues.push(makeQueue());
-    // if the number of queues was lowered, remove an extra queue only once it is empty
+    // if the number of queues was lowered, extra queues stay while they have requests, but get no new ones
     while (this.#queues.length > wanted && this.#queues.at(-1)?.waiting.length === 0) this.#queues.pop();
     this.seats = Math.min(limits.max, Math.max(limits.min, this.#seats === 0 ? limits.nominal : this.#seats));
   }
@@ -124,7 +124,7 @@ export class PriorityLevel {
     return this.#begin(seats, undefined);
   }
 
-  /** True if the seats are free. A request that needs more seats than the level has fits if no other request runs. */
+  /** True if the seats are free. An oversized request may run alone, if the level has at least one seat. */
   #fits(seats: number): boolean {
     const { executingSeats } = this.counts;
     return executingSeats + seats <= this.#seats || (executingSeats === 0 && this.#seats > 0);
@@ -164,7 +164,7 @@ export class PriorityLevel {
     // refused requests count too, or a level without queues would never get back the seats that it has lent
     this.#peakSeats = Math.max(this.#peakSeats, this.#demand() + request.seats);
     if (limitResponse?.type !== 'Queue' || this.#queues.length === 0) return this.#rejected('concurrency-limit');
-    const hand = dealHand(request.flow, this.#queues.length, queuing?.handSize ?? 8);
+    const hand = dealHand(request.flow, queuing?.queues ?? this.#queues.length, queuing?.handSize ?? 8);
     const queue = this.#shortest(hand);
     if (queue === undefined || queue.waiting.length >= (queuing?.queueLengthLimit ?? 50)) {
       return this.#rejected('queue-full');
@@ -212,6 +212,7 @@ export class PriorityLevel {
         if (why === 'time-out') this.counts.timedOut++;
         else this.counts.cancelled++;
         resolve(why);
+        this.#dispatch(); // a smaller request behind this one may fit
       };
       const onAbort = (): void => refuse('cancelled');
       const start = (release: () => void): void => {
