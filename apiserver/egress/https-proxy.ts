@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { unescape } from 'node:querystring';
 import { environmentProxy } from '../../base/net/environment-proxy.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { unbracketed } from './egress.ts';
@@ -15,7 +16,7 @@ export function httpsProxy(target: TunnelTarget, environment: NodeJS.ProcessEnv)
   const { protocol, hostname, port, username, password } = new URL(url);
   if (protocol === 'socks5:') throw new Error('HTTPS_PROXY must be an HTTP proxy for the API server, not SOCKS');
   const isSecure = protocol === 'https:';
-  const credentials = Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64');
+  const credentials = Buffer.from(unescape(`${username}:${password}`)).toString('base64');
   return {
     host: unbracketed(hostname),
     port: Number(port || (isSecure ? 443 : 80)),

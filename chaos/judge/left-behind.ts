@@ -2,6 +2,7 @@ import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { namespacesOf } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
+import { isBelow, mountsIn } from '../../node/namespaces/machine-mounts.ts';
 
 const textOf = (read: () => string): string => {
   try {
@@ -20,14 +21,12 @@ export function findLeakedResources(layout: Layout): string[] {
     const folder = textOf(() => readlinkSync(`/proc/${pid}/cwd`));
     return `${folder}/`.startsWith(`${dataDir}/`) || args.includes(layout.runDir);
   });
-  const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .filter((line) => line.split(' ')[4]?.startsWith(`${dataDir}/`));
+  const mounts = mountsIn(readFileSync('/proc/self/mountinfo', 'utf8')).filter(({ path }) => isBelow(path, dataDir));
   const { cgroup } = namespacesOf(layout);
   const roots = ['/sys/fs/cgroup', ...readdirSync('/sys/fs/cgroup').map((name) => join('/sys/fs/cgroup', name))];
   return [
     ...processes.map((pid) => `process ${pid} is still running`),
-    ...mounts.map((line) => `a mount is left at ${line.split(' ')[4]}`),
+    ...mounts.map(({ path }) => `a mount is left at ${path}`),
     ...roots.filter((root) => existsSync(join(root, cgroup))).map((root) => `cgroups are left in ${root}`),
   ];
 }

@@ -44,7 +44,7 @@ const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
 const byNumber = (a: ReplicaStatus | NodeStatus, b: ReplicaStatus | NodeStatus): number =>
   a.name.localeCompare(b.name, 'en', { numeric: true });
 
-/** Warns of refused clones of machines. Skips a clone that has replaced its original, as it must not be reset. */
+/** Warns of machine copies whose connection was refused, except a copy that has since replaced its original. */
 function copyWarnings(reports: Reports, hostsOf: (machine: string) => readonly string[]): string[] {
   const copies = [...reports.values()]
     .flatMap((asked) => answerOf(asked)?.facts?.copies ?? [])
@@ -75,7 +75,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     splitBrainWarnings(layout),
   ]);
   const link = processStatus(layout, linkName);
-  // like the other machines, report the version that runs; this command may be newer
+  // report the link process's version, as other machines do; this command may be newer
   const running = link.pid !== null && { version: versionOf(layout, linkName) };
   const own = {
     replicas: local.replicas,

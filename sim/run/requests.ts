@@ -194,7 +194,7 @@ export class RequestSource {
     return { kind: 'txn', compare, success, failure };
   }
 
-  /** Returns writes to distinct keys, because etcd refuses a transaction that writes a key twice. */
+  /** Returns steps that write distinct keys, because etcd refuses a transaction that writes a key twice. */
   #writes(keys: Key[], known: ClientState, nested: boolean): TxnStep[] {
     const steps: TxnStep[] = [];
     const count = 1 + this.#random.below(3);

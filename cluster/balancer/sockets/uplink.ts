@@ -26,7 +26,7 @@ exit $code`;
 /**
  * Lets pods send UDP and ICMP to outside networks; `outward-socket.ts` carries only TCP. All nodes route through one
  * shared network namespace, `outer`. This class runs pasta or slirp4netns to connect that namespace to the host's
- * network, and restarts the program whenever the namespace is recreated.
+ * network, and restarts the program if it ends or the namespace is recreated. It pauses after several failures.
  */
 export class Uplink {
   readonly #layout: Layout;
@@ -45,6 +45,7 @@ export class Uplink {
 
   stop(): Promise<void> {
     this.#cancel();
+    this.#pid = undefined; // so that the program's exit counts as expected
     const child = this.#child;
     if (child === undefined) return Promise.resolve();
     return new Promise((resolve) => {

@@ -160,7 +160,12 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
   for (const [line, prints] of outcomes) await untilPrints(session, line, prints, timeoutMs);
   await session.ok('kubectl delete namespace shop --wait=false');
   // the namespace controller waits half of the pods' grace period before it checks again, and then backs off
-  await untilPrints(session, 'kubectl get namespace shop --ignore-not-found -o name 2>&1 | wc -l', /^0$/m, 3 * timeoutMs);
+  await untilPrints(
+    session,
+    'kubectl get namespace shop --ignore-not-found -o name 2>&1 | wc -l',
+    /^0$/m,
+    3 * timeoutMs,
+  );
   for (const component of components) {
     t.ok(component.isAlive(), 'the component runs');
     const complaints = [...new Set(component.complaints())];

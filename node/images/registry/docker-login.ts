@@ -20,7 +20,7 @@ const dockerConfig = {
 type DockerConfig = Decoded<typeof dockerConfig>;
 
 export interface UserLogin {
-  /** for the message of a refused pull: where the login is from, or which saved logins are unreadable */
+  /** added to the error if a pull is denied: the login's source, or which login files are invalid */
   readonly note: string;
   readonly auth: PullAuth | undefined;
 }
