@@ -16,7 +16,7 @@ export interface UnitFacts {
 export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
-/** The exit code of `up --unless-gone` if the user's project folder was deleted or moved. It is EX_CONFIG of sysexits.h. */
+/** The exit code of `up --unless-gone` if the project folder is gone. It is EX_CONFIG of sysexits.h. */
 export const goneExitCode = 78;
 
 /**

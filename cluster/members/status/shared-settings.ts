@@ -101,7 +101,7 @@ export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> 
 
 /** True if automatic reload is on, but the API servers have not loaded the file's current keys yet. */
 export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
-  if (!goBoolean(layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] ?? '')) return false;
+  if (!goBoolean(String(layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`]))) return false;
   const configured = await configuredKeys(layout.config);
   return configured !== undefined && !isDeepStrictEqual(configured, await keysInUse(layout));
 }
