@@ -5,7 +5,7 @@ import { countName, one, type Evaluator } from './evaluator.ts';
 const serviceCount = countName('', 'services');
 const names: ReadonlySet<string> = new Set([serviceCount, 'services', 'services.nodeports', 'services.loadbalancers']);
 
-/** Predicts how many node ports the Service will get. They are not allocated yet when the quota is checked. */
+/** Counts the Service's ports that have a node port. */
 function nodePorts({ spec }: Service): bigint {
   const ports = spec?.ports ?? [];
   if (spec?.type === 'NodePort') return BigInt(ports.length);

@@ -91,13 +91,14 @@ async function nextVersion(
   prepareChange(entry, object, current, subresource, { nowMs: clock.nowMs(), user, features });
   const checked = large ? await checkLarge(write, object, before) : undefined;
   const complete = checked?.object ?? (await checkOnMainThread(write, object, before));
+  const allocator = entry.allocator && services.allocators[entry.allocator];
+  const removes = isGone(entry, complete);
+  const reserved = subresource === '' && !removes ? await allocator?.reserve(complete, current) : undefined;
   await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
   for (const warning of [...(warnings ?? []), ...loadWarnings(complete.metadata, current.metadata)])
     write.warn(warning);
-  const allocator = entry.allocator && services.allocators[entry.allocator];
-  if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
-  const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
+  if (removes) return { object: 'delete', last: complete, ...allocator?.release(current) };
   // the allocator runs after `checkLarge`, and may copy the old addresses and ports into the object, so compare again
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;

@@ -58,11 +58,12 @@ export async function createObject(
     const checked = isLarge(write) ? await checkLarge(write, named) : undefined;
     const complete = checked?.object ?? normalized(entry, named);
     if (checked === undefined) validateNew(entry, complete, features, await entry.checkNew?.(complete));
-    await services.admission.validate({ ...admitted, object: complete });
-    for (const warning of checked?.warnings ?? entry.warnings?.(complete, undefined) ?? []) write.warn(warning);
-    for (const warning of loadWarnings(complete.metadata)) write.warn(warning);
-    if (!dryRun) checkUnstored(resourceVersion);
-    const made = await store(write, complete);
+    const made = await store(write, complete, async (allocated) => {
+      await services.admission.validate({ ...admitted, object: allocated });
+      for (const warning of checked?.warnings ?? entry.warnings?.(complete, undefined) ?? []) write.warn(warning);
+      for (const warning of loadWarnings(complete.metadata)) write.warn(warning);
+      if (!dryRun) checkUnstored(resourceVersion);
+    });
     if (made !== undefined) return made;
     const name = complete.metadata?.name ?? '';
     if (generateName === '') throw newAlreadyExists(groupResourceOf(entry), name);
@@ -82,8 +83,15 @@ function withName(object: KubeObject, name: string): KubeObject {
   return copy;
 }
 
-/** Writes the new object to the store. Returns undefined if the name is already taken. */
-async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObject | undefined> {
+/**
+ * Writes the new object to the store. Returns undefined if the name is already taken. `admit` sees a Service with its
+ * addresses and ports. It charges quotas, so it does not run again if another Service takes those first.
+ */
+async function store(
+  write: ObjectWrite,
+  object: KubeObject,
+  admit: (allocated: KubeObject) => Promise<void>,
+): Promise<CachedObject | undefined> {
   const { entry, services, storage, namespace, dryRun } = write;
   const key = keyOf(entry, storage.prefix, namespace, object.metadata?.name ?? '');
   for (let attempt = 1; ; attempt++) {
@@ -91,6 +99,7 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     // each try gets a fresh spec, because the allocator fills in addresses and ports
     const wanted = allocator === undefined ? object : { ...object, spec: clone(object['spec']) };
     const reserved = await allocator?.reserve(wanted, undefined);
+    if (attempt === 1) await admit(wanted);
     const stored = toStored(entry, wanted);
     if (dryRun) {
       const taken = (await storage.store.read(key)) !== undefined;

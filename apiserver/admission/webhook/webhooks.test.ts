@@ -347,3 +347,32 @@ void t.test('a webhook response whose patch is null changes nothing', (t) => {
   t.equal(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true).patch, undefined);
   t.end();
 });
+
+void t.test('the object that a webhook receives', async (t) => {
+  const setup = await setUp(t);
+  const { hooks, server } = setup;
+  const resources = ['configmaps', 'services', 'crontabs/scale'];
+  const rules = [{ apiGroups: ['*'], apiVersions: ['v1'], operations: ['*'], resources }];
+  for (const sort of ['mutating', 'validating'] as const) {
+    hooks.at(`/${sort}`, () => ({ allowed: true, warnings: [sort] }));
+    await install(setup, sort, sort, { rules });
+    await until(
+      () => configMapCreator(setup)('a'),
+      ({ headers }) => headers.get('warning')?.includes(sort) === true,
+    );
+  }
+  const send = async (method: string, path: string, body: object) => {
+    const { json } = await server.admin.request(method, path, { body });
+    const [mutating, validating] = hooks.seen.slice(-2).map(({ review }) => review.request['object'] as typeof json);
+    return { json, mutating, validating };
+  };
+
+  await t.test('a Service has its cluster IP and node ports when it is validated', async (t) => {
+    const path = '/api/v1/namespaces/default/services';
+    const service = (type: string): object => ({ metadata: { name: 's' }, spec: { type, ports: [{ port: 80 }] } });
+    const created = await send('POST', path, service('ClusterIP'));
+    t.strictSame(created.validating?.['spec'], created.json['spec']);
+    const updated = await send('PUT', `${path}/s`, service('NodePort'));
+    t.strictSame(updated.validating?.['spec'], updated.json['spec']);
+  });
+});
