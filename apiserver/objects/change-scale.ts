@@ -11,7 +11,7 @@ import { siblingsOf } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { noAdmission } from './admission-chain.ts';
 import { changeObject } from './change-object.ts';
-import { checkName, checkVersion } from './object-preparation.ts';
+import { checkName, checkVersion, settleNamespace } from './object-preparation.ts';
 import { admissionRequest, type ObjectWrite } from './object-write.ts';
 
 export const scaleKind = { group: 'autoscaling', version: 'v1', kind: 'Scale' };
@@ -79,11 +79,12 @@ export async function changeScale(
     const isUnset = access.missingPath?.(current) !== undefined;
     const next = nextScale(isUnset ? { ...live, spec: { replicas: unsetReplicas } } : live);
     checkName(write, next);
+    settleNamespace(entry, next, write.namespace);
     checkVersion(entry, next.metadata, current);
     const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object: next, old: live });
     await admission.mutate(admitted);
     const object = withReplicas(access, current, decodePatched(next, scaleKind, 'Ignore').object);
-    await admission.validate(admitted);
+    await admission.validate({ ...admitted, object: scaleOf(access, object) });
     const { managedFields: _, ...metadata } = object.metadata ?? {};
     const entries = parentEntries(managedFields, next.metadata?.managedFields, apiVersionOf(entry.info), pathOf);
     object.metadata = { ...metadata, ...managed(entries) };

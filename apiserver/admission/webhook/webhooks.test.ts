@@ -375,4 +375,20 @@ void t.test('the object that a webhook receives', async (t) => {
     const updated = await send('PUT', `${path}/s`, service('NodePort'));
     t.strictSame(updated.validating?.['spec'], updated.json['spec']);
   });
+
+  await t.test('a Scale has the metadata and status of its parent when it is validated', async (t) => {
+    await send('POST', definitionsPath, cronTabs());
+    await waitServed(server.admin, 'crontabs.stable.example.com');
+    const path = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+    const metadata = { name: 'a' };
+    await send('POST', path, { apiVersion: 'stable.example.com/v1', kind: 'CronTab', metadata, spec: { image: 'x' } });
+    const status = { replicas: 3 };
+    await server.admin.request('PATCH', `${path}/a/status`, {
+      body: { status },
+      contentType: 'application/merge-patch+json',
+    });
+    const { mutating, validating } = await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 2 } });
+    t.equal(mutating?.metadata?.namespace, 'default');
+    t.hasStrict(validating, { metadata: { namespace: 'default' }, spec: { replicas: 2 }, status });
+  });
 });
