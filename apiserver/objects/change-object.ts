@@ -51,8 +51,8 @@ export async function changeObject(
     const large = options.isComplete !== true && isLargeChange(write, current, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));
-    if (!entry.info.namespaced) delete object.metadata?.namespace;
     options.accept?.(object, current);
+    settleNamespace(entry, object, namespace);
     const prepared = madeElsewhere === undefined ? options : preparedLarge;
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);
     shown = change?.last;

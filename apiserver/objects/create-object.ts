@@ -24,6 +24,8 @@ import { validateNew } from './validate.ts';
 const generateTriesMax = 8;
 /** The maximum attempts to allocate a Service's addresses and ports; another API server may take them first. */
 const allocateTriesMax = 64;
+/** A copy of another object has these fields. Webhooks that saw them would take it for an existing or deleted one. */
+const serverFields = ['uid', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const;
 
 /** Stores a new object after defaults, admission and validation. Throws AlreadyExists if the name exists. */
 export async function createObject(
@@ -33,6 +35,7 @@ export async function createObject(
 ): Promise<CachedObject> {
   const { entry, services, user, dryRun } = write;
   settleNamespace(entry, object, write.namespace);
+  for (const field of serverFields) delete object.metadata?.[field];
   if (!isComplete) fillDefaults(entry, object);
   if (!hasManagers) await manageConvertedFields(write, undefined, object);
   const { managedFields } = object.metadata ?? {};

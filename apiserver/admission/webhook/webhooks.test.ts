@@ -391,4 +391,14 @@ void t.test('the object that a webhook receives', async (t) => {
     t.equal(mutating?.metadata?.namespace, 'default');
     t.hasStrict(validating, { metadata: { namespace: 'default' }, spec: { replicas: 2 }, status });
   });
+
+  await t.test('mutation sees no timestamps or uid in a new object, and the namespace in an update', async (t) => {
+    const path = '/api/v1/namespaces/default/configmaps';
+    const time = '2020-01-01T00:00:00Z';
+    const metadata = { name: 'copy', uid: '1', creationTimestamp: time, deletionTimestamp: time };
+    const created = await send('POST', path, { metadata });
+    t.strictSame(created.mutating?.metadata, { name: 'copy', namespace: 'default' });
+    const updated = await send('PUT', `${path}/copy`, { metadata: { name: 'copy' } });
+    t.equal(updated.mutating?.metadata?.namespace, 'default');
+  });
 });
