@@ -144,6 +144,30 @@ void t.test(
   },
 );
 
+void t.test('the auth provider oidc uses the tokens that kubectl has saved since the start', async (t) => {
+  const issuer = await serve(t, (request, response) => {
+    void text(request).then((body) => {
+      if (request.method === 'GET') return response.end(JSON.stringify({ token_endpoint: `${issuer.url}/token` }));
+      if (!body.includes('refresh_token=next')) return response.writeHead(400).end('invalid_grant');
+      return response.end(JSON.stringify({ id_token: jwt(4e9) }));
+    });
+  });
+  const path = join(t.testdir(), 'config');
+  const write = (more: object): void => {
+    const config = { 'idp-issuer-url': issuer.url, 'client-id': 'me', 'id-token': jwt(1), ...more };
+    writeFileSync(path, kubeconfig({ server: issuer.url }, { 'auth-provider': { name: 'oidc', config } }));
+  };
+  const tokenAfter = async (saved: object): Promise<string | undefined> => {
+    write({ 'refresh-token': 'spent' });
+    const { credentials } = loadUsersCluster([path], undefined, {}).config;
+    write({ 'id-token': jwt(2), ...saved });
+    return credentials?.token();
+  };
+  t.equal(await tokenAfter({ 'id-token': jwt(5e9) }), jwt(5e9));
+  t.equal(await tokenAfter({ 'refresh-token': 'next' }), jwt(4e9));
+  await t.rejects(tokenAfter({ 'refresh-token': 'next', 'client-id': 'other' }), { message: /invalid_grant$/ });
+});
+
 void t.test('an unusable kubeconfig is refused with an error that names the problem', async (t) => {
   const path = join(t.testdir(), 'config');
   const cases: [user: object, message: RegExp][] = [

@@ -24,14 +24,25 @@ function isValid(idToken: string): boolean {
  */
 export function oidcCredential(initial: OidcSettings, file: string, user: string): CredentialSource {
   let settings = initial;
+  /** the last id-token that we know `file` to hold; older than ours if saving has failed */
+  let savedIdToken = initial['id-token'];
   let pending: Promise<string | undefined> | undefined;
   const validToken = async (): Promise<string | undefined> => {
     try {
       if (settings['id-token'] && isValid(settings['id-token'])) return settings['id-token'];
-      const { refreshTokens, saveTokens } = await import('./oidc-refresh.ts');
+      const { refreshTokens, savedTokens, saveTokens } = await import('./oidc-refresh.ts');
+      // kubectl may have renewed the tokens meanwhile, and so used up our refresh token
+      const saved = savedTokens(file, user, settings);
+      // a JWT has dots, unlike YAML's `null`, which arrives as text
+      if (saved?.['id-token']?.includes('.') && saved['id-token'] !== savedIdToken) {
+        savedIdToken = saved['id-token'];
+        settings = { ...settings, ...saved };
+        if (isValid(savedIdToken)) return savedIdToken;
+      }
       const tokens = await refreshTokens(settings);
       settings = { ...settings, ...tokens };
       await saveTokens(file, user, tokens);
+      savedIdToken = tokens['id-token'];
       return tokens['id-token'];
     } catch (error) {
       throw new Error(`the kubeconfig's oidc login failed: ${messageOf(error)}`, { cause: error });

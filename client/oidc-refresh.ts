@@ -83,16 +83,33 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   return { 'id-token': answer.id_token, 'refresh-token': answer.refresh_token || refreshToken };
 }
 
-/**
- * Returns the kubeconfig's text with the user's new tokens. Comments and other entries are preserved. All scalars are
- * parsed as strings, so that they are written back unchanged.
- */
-function withTokens(text: string, user: string, tokens: Tokens): string {
+/** Parses a kubeconfig. `config` is the node with the user's oidc settings. */
+function parseSettings(text: string, user: string) {
   const document = parseDocument(text, { schema: 'failsafe', uniqueKeys: false });
   const users = document.get('users');
   const entry = isSeq(users) ? users.items.find((item) => isMap(item) && item.get('name') === user) : undefined;
   const config = isMap(entry) ? entry.getIn(['user', 'auth-provider', 'config']) : undefined;
   if (!isMap(config)) throw new Error(`it has no oidc settings for the user "${user}"`);
+  return { document, config };
+}
+
+/** Returns the user's tokens in `file`; undefined if it is unreadable, or now names another issuer or client. */
+export function savedTokens(file: string, user: string, settings: OidcSettings): Tokens | undefined {
+  try {
+    const saved = parseSettings(readText(file, fileBytesMax), user).config.toJSON() as OidcSettings;
+    if ((['idp-issuer-url', 'client-id'] as const).some((key) => saved[key] !== settings[key])) return undefined;
+    return { 'id-token': saved['id-token'], 'refresh-token': saved['refresh-token'] };
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns the kubeconfig's text with the user's new tokens. Comments and other entries are preserved. All scalars are
+ * parsed as strings, so that they are written back unchanged.
+ */
+function withTokens(text: string, user: string, tokens: Tokens): string {
+  const { document, config } = parseSettings(text, user);
   for (const [key, token] of Object.entries(tokens))
     config.set(key, Object.assign(new Scalar(token), { type: 'QUOTE_DOUBLE' }));
   const style = { lineWidth: 0, indentSeq: /^ +- /m.test(text), flowCollectionPadding: false };
