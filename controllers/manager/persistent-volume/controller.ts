@@ -109,9 +109,11 @@ export function persistentVolumeController(context: ControllerContext): Controll
       }),
       watch(persistentVolumeClaims, { on: ['deleted'], wakes: (claim) => reservedFor(claim, volumes) }),
       watch(persistentVolumes, {
-        wakes(volume) {
-          const ref = volume.spec?.claimRef;
-          return [keyOf(volume), ...(ref ? [`${ref.namespace}/${ref.name}`] : waitingClaims())];
+        wakes(volume, before) {
+          // If the `claimRef` was removed, the former claim goes first, so that no waiting claim takes its volume.
+          const refs = [before, volume].flatMap((each) => each?.spec?.claimRef ?? []);
+          const named = refs.map((ref) => `${ref.namespace}/${ref.name}`);
+          return [...named, keyOf(volume), ...(volume.spec?.claimRef ? [] : waitingClaims())];
         },
       }),
       watch(storageClasses, { on: ['added', 'updated'], wakes: waitingClaims }),
