@@ -131,3 +131,24 @@ void t.test(
     test.ok(Number(claim()?.resourceVersion) < Number(set()?.metadata?.resourceVersion));
   },
 );
+
+void t.test('a Parallel set starts the pods that have claims, although a later claim is refused', async (test) => {
+  const { server, create, list } = await startCluster(test, {
+    controllers: ['statefulset-controller'],
+    leaderElect: false,
+  });
+  server.intercept = (method, path) =>
+    method === 'POST' && path.endsWith('/persistentvolumeclaims') && list(persistentVolumeClaims).length > 0
+      ? new FakeStatus(403, 'Forbidden', 'exceeded quota')
+      : undefined;
+  const spec = {
+    replicas: 2,
+    podManagementPolicy: 'Parallel',
+    selector: { matchLabels: { app: 'web' } },
+    template: template('web:1'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+  };
+  create(statefulSets, { metadata: { name: 'web' }, spec });
+  await eventually('a pod exists', () => list(pods).length > 0);
+  test.equal(list(pods).length, 1);
+});

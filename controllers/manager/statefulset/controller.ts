@@ -119,12 +119,20 @@ class Members {
   async #carryOut(set: StatefulSet, steps: readonly Step[], revisions: readonly ControllerRevision[]): Promise<void> {
     const doomed = steps.flatMap((step) => (step.action === 'delete' ? [step.pod] : []));
     const wanted: Pod[] = [];
+    let claimError: unknown;
     for (const step of steps) {
       if (step.action !== 'create') continue;
       const revision = revisions.find((other) => nameOf(other) === step.revision);
       const template = revision ? templateOf(revision) : (set.spec?.template ?? {});
       const pod = memberPod(set, step.ordinal, step.revision, template);
-      const stale = await this.#makeClaims(set, step.ordinal, nameOf(pod));
+      let stale;
+      try {
+        stale = await this.#makeClaims(set, step.ordinal, nameOf(pod));
+      } catch (error) {
+        // A quota may refuse this claim. The pods before it must still start.
+        claimError = error;
+        break;
+      }
       if (!stale) wanted.push(pod);
       if (stale?.metadata?.deletionTimestamp) {
         const message = `Create Pod ${nameOf(pod)} in StatefulSet ${nameOf(set)} failed error: pvc ${nameOf(stale)} is being deleted`;
@@ -134,7 +142,7 @@ class Members {
     const deleted = doomed.length > 0 ? await this.owned.delete(set, doomed) : undefined;
     // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
     const created = wanted.length > 0 && !deleted ? await this.owned.create(set, wanted) : undefined;
-    const error = deleted?.error ?? created?.error;
+    const error = deleted?.error ?? created?.error ?? claimError;
     if (error !== undefined) throw error;
   }
 
