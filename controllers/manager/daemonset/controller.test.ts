@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { controllerRevisions, daemonSets, nodes, pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
@@ -67,4 +68,23 @@ void t.test('a DaemonSet that is being deleted gets no new revision or pod', asy
     ({ metadata }) => metadata?.ownerReferences?.[0]?.name,
   );
   test.strictSame(owners, ['live', 'live']);
+});
+
+void t.test('a new template ends the backoff of a failed pod', async (test) => {
+  const controllers = ['daemonset-controller'];
+  const startMs = systemClock.nowMs();
+  const clock = { ...systemClock, nowMs: () => startMs, monotonicMs: () => 0 }; // no backoff expires
+  const { create, patch, list } = await startCluster(test, { controllers, clock, leaderElect: false });
+  const spec = { selector: { matchLabels: { app: 'web' } }, template: template('web:1') };
+  create(nodes, { metadata: { name: 'n1' } });
+  create(daemonSets, { metadata: { name: 'agent' }, spec });
+  const live = () => list(pods).find(({ status }) => status?.phase !== 'Failed');
+  for (let failures = 0; failures < 2; failures++) {
+    await eventually('a new pod exists', () => live() !== undefined);
+    patch(pods, live()?.metadata?.name ?? '', { status: { phase: 'Failed' } });
+  }
+  await sleep(200); // let the controller see the failure before the new template
+  patch(daemonSets, 'agent', { spec: { template: template('web:2') } });
+  await eventually('the pod is replaced', () => live() !== undefined);
+  test.equal(live()?.spec?.containers[0]?.image, 'web:2');
 });

@@ -86,6 +86,8 @@ class Daemons {
     // The garbage collector removes the pods and revisions of a deleted set, so do not recreate them.
     if (set.metadata?.deletionTimestamp) return undefined;
     if (this.#written.isStale(set)) return undefined;
+    // A new spec may fix the failed pods, so replace them without delay.
+    if (set.status?.observedGeneration !== set.metadata?.generation) this.#retries.delete(key);
     const mayManage = this.owned.mayManage(key);
     const pods = await this.owned.claim(set);
     const revisions = await this.#history.list(set, matcherOf(set));
