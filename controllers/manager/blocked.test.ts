@@ -4,6 +4,7 @@ import { localProvisioner, volumesFolderAnnotation } from '../../api/volumes/loc
 import { selectedNode, storageProvisioner } from '../../api/volumes/binding.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
+import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { controllerOf } from '../../client/types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster, template } from './testing/cluster.ts';
@@ -84,6 +85,23 @@ const cases: Record<string, Case> = {
     },
     unblock: ({ client }) => client.resource(jobs).delete(yearlyJob, 'default'),
     isDone: ({ list }) => list(jobs).some((job) => controllerOf(job)),
+  },
+  'a resumed CronJob whose old Job cannot be deleted': {
+    controller: 'cronjob-controller',
+    block({ server, create }) {
+      server.intercept = (method) => (method === 'DELETE' ? new FakeStatus(403, 'Forbidden', 'denied') : undefined);
+      create(jobs, {
+        metadata: { name: 'old', ownerReferences: owner('CronJob', 'yearly') },
+        status: { conditions: [{ type: 'Failed', status: 'True' }] },
+      });
+      create(refs.cronJobs, {
+        metadata: { name: 'yearly', uid: 'u' },
+        spec: { schedule: '@yearly', timeZone: 'UTC', jobTemplate: {}, failedJobsHistoryLimit: 0, suspend: true },
+        status: { lastScheduleTime: `${year - 1}-01-01T00:00:00Z` },
+      });
+    },
+    unblock: ({ patch }) => patch(refs.cronJobs, 'yearly', { spec: { suspend: false } }),
+    isDone: ({ list }) => list(jobs).length === 2,
   },
   'a root CA ConfigMap that a client creates first': {
     controller: 'root-ca-certificate-publisher-controller',

@@ -56,7 +56,8 @@ class Schedules {
     if (this.#written.isStale(cronJob)) return undefined;
     const owned = this.#jobs.ownedBy(cronJob.metadata?.uid ?? '');
     const surplus = surplusHistory(cronJob, owned).filter((job) => !job.metadata?.deletionTimestamp);
-    await Promise.all(surplus.map(({ metadata }) => this.#delete(cronJob, metadata ?? {})));
+    // A failed deletion must not hold up the schedule. An event reports it, and the next sync tries again.
+    await Promise.allSettled(surplus.map(({ metadata }) => this.#delete(cronJob, metadata ?? {})));
     const gone = await this.#goneOf(cronJob, owned);
     const { status: observed, notes } = observedStatus(cronJob, owned, (uid) => gone.has(uid));
     this.#recordEvents(cronJob, notes);
