@@ -54,14 +54,15 @@ const revisionName = (owner: KubeObject, hash: string): string => `${nameOf(owne
 const byRevision = (a: ControllerRevision, b: ControllerRevision): number =>
   (a.revision ?? 0) - (b.revision ?? 0) || (nameOf(a) < nameOf(b) ? -1 : 1);
 
-/** Returns the unused revisions that exceed `revisionHistoryLimit`, oldest first. */
+/** Returns the unused revisions that exceed `revisionHistoryLimit`, oldest first. A negative limit keeps all. */
 function surplusRevisions(
   owner: RevisionedOwner,
   revisions: readonly ControllerRevision[],
   isLive: (revision: ControllerRevision) => boolean,
 ): ControllerRevision[] {
   const old = revisions.filter((revision) => !isLive(revision));
-  return old.slice(0, Math.max(0, old.length - (owner.spec?.revisionHistoryLimit ?? 10)));
+  const limit = owner.spec?.revisionHistoryLimit ?? 10;
+  return limit < 0 ? [] : old.slice(0, Math.max(0, old.length - limit));
 }
 
 export interface UpdateRevision {

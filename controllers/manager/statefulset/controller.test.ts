@@ -12,6 +12,7 @@ void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, 
   const spec = {
     replicas: 2,
     serviceName: 'web',
+    revisionHistoryLimit: -1, // keeps all revisions
     selector: { matchLabels: { app: 'web' } },
     template: template('web:1'),
     volumeClaimTemplates: [{ metadata: { name: 'data' } }],
@@ -51,6 +52,7 @@ void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, 
   patch(statefulSets, 'web', { spec: { replicas: 1 } });
   await eventually('only web-0 is left', () => names().join() === 'web-0');
   test.equal(claims().length, 2, 'the claims stay');
+  test.equal(list(controllerRevisions).length, 2);
 });
 
 void t.test('a new claim gets its owner reference even if the claim informer lags behind', async (test) => {
