@@ -45,9 +45,14 @@ async function setCordons(client: KubeClient, names: ReadonlySet<string>, isCord
     .filter((node) => (isCordoned ? node.spec?.unschedulable !== true : isDraining(node)))
     .map(keyOf)
     .filter((name) => names.has(name));
+  // wait for all patches even if one fails, so that no cordon arrives after the caller has uncordoned the nodes
+  const errors: unknown[] = [];
   await pLimit(requestsMax).map(changed, (name) =>
-    ifFound(client.resource(nodes).patch(name, 'merge', cordonPatch(isCordoned))),
+    ifFound(client.resource(nodes).patch(name, 'merge', cordonPatch(isCordoned))).catch((error: unknown) =>
+      errors.push(error),
+    ),
   );
+  if (errors.length > 0) throw errors[0];
 }
 
 /** Evicts a pod. Resolves with the reason if the API server refuses, otherwise with undefined. */
@@ -124,13 +129,13 @@ export async function drainNodes(
   names: readonly string[],
   options: DrainOptions = {},
 ): Promise<void> {
-  await setCordons(client, new Set(names), true).catch((error: unknown) => {
-    if (!isRefusedWrite(error)) throw error;
-    throw new UserError(
-      `cannot cordon ${nodesText(names)} for the drain: ${error.message}. Change or delete that webhook or policy with kubectl, and try again`,
-    );
-  });
   try {
+    await setCordons(client, new Set(names), true).catch((error: unknown) => {
+      if (!isRefusedWrite(error)) throw error;
+      throw new UserError(
+        `cannot cordon ${nodesText(names)} for the drain: ${error.message}. Change or delete that webhook or policy with kubectl, and try again`,
+      );
+    });
     await evictAll(client, names, options);
   } catch (error) {
     // if uncordoning fails too, the next `kuorum up` uncordons the nodes
