@@ -1,7 +1,8 @@
 import t from 'tap';
 import { ApiError, type KubeClient } from '../../../client/types.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
-import { layoutOf } from '../../state/layout/layout.ts';
+import { setHalt } from '../../processes/fleet.ts';
+import { fleetName, layoutOf } from '../../state/layout/layout.ts';
 import { StartOutcome } from '../start-outcome.ts';
 import { nodeCheck } from './readiness.ts';
 
@@ -42,4 +43,18 @@ void t.test('a start stops waiting for a node whose writes are refused, but lets
   for (const writeMs of [0, 1000, 10_000, 30_000])
     t.match(await faultWith('failed calling webhook "gate"', 500, 35_000, writeMs), refused, `${writeMs} ms a call`);
   t.equal(await faultWith('etcdserver: request timed out', 500, 35_000), undefined);
+});
+
+void t.test('the readiness of a fleet counts only its own nodes that are not halted', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 60}', 'c'), dataDir: t.testdir() });
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const problemWith = (ready: string[]) => {
+    const list = async () => ({ items: ready.map((name) => ({ metadata: { name }, status })) });
+    return nodeCheck(layout, { resource: () => ({ list }) } as unknown as KubeClient, fleetName)();
+  };
+  const names = layout.fleet.map(({ name }) => name);
+  t.equal(await problemWith([...names.slice(0, -1), 'other']), '59 of 60 nodes are ready');
+  setHalt(layout, 'node-1', 'paused');
+  t.equal(await problemWith(names.slice(0, -1)), '58 of 59 nodes are ready');
+  t.equal(await problemWith(names.slice(1)), undefined);
 });

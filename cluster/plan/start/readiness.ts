@@ -72,9 +72,10 @@ async function nodeReadiness(client: KubeClient, name: string): Promise<string |
 async function fleetReadiness(layout: Layout, client: KubeClient): Promise<string | undefined> {
   try {
     const { items } = await client.resource<Node>(nodes).list({ resourceVersion: '0' });
-    const ready = items.filter(isReady);
-    const wanted = layout.fleet.length - Object.keys(haltsOf(layout)).length;
-    return ready.length >= wanted ? undefined : `${ready.length} of ${wanted} nodes are ready`;
+    const halts = haltsOf(layout);
+    const wanted = new Set(layout.fleet.map(({ name }) => name).filter((name) => halts[name] === undefined));
+    const ready = items.filter((node) => wanted.has(node.metadata?.name ?? '') && isReady(node));
+    return ready.length >= wanted.size ? undefined : `${ready.length} of ${wanted.size} nodes are ready`;
   } catch (error) {
     return messageOf(error);
   }
