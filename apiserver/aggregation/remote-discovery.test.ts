@@ -25,5 +25,7 @@ void t.test('discovery includes the group of an adapter that lists only subresou
     { resource: 'pods', subresources: [{ subresource: 'requests' }, { subresource: 'errors' }] },
     { resource: 'services', subresources: [{ subresource: 'requests' }] },
   ]);
+  const parent = discoveryOf(metric('pods/requests'))?.[0];
+  t.strictSame(parent?.responseKind, { group: '', version: '', kind: '' }, 'client-go skips the unlisted parent');
   t.end();
 });

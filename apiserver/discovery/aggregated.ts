@@ -20,9 +20,11 @@ function subresourceDiscovery(resource: ResourceInfo): APISubresourceDiscovery[]
 }
 
 function resourceDiscovery(resource: ResourceInfo): APIResourceDiscovery {
+  const { group, version, kind } = resource;
   const entry: APIResourceDiscovery = {
     resource: resource.resource,
-    responseKind: { group: resource.group, version: resource.version, kind: resource.kind },
+    // An entry without a kind only holds subresources. client-go skips it only if all three fields are empty.
+    responseKind: kind === '' ? { group: '', version: '', kind } : { group, version, kind },
     scope: resource.namespaced ? 'Namespaced' : 'Cluster',
     singularResource: resource.singular,
     verbs: [...resource.verbs],
