@@ -103,8 +103,10 @@ async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: 
     ctx.reply.send(301, 'text/plain; charset=utf-8', '');
     return;
   }
+  // Create the document before setting cache-control, or clients would also cache an error or a timeout for a year.
+  const body = await cache.get('v3', hash, resources, path);
   if (asked !== null) ctx.reply.header('cache-control', `public, max-age=${yearSeconds}, immutable`);
-  await sendTagged(ctx, hash, json, () => cache.get('v3', hash, resources, path));
+  await sendTagged(ctx, hash, json, () => body);
 }
 
 /** The media types under which clients request the protobuf format. */

@@ -3,7 +3,7 @@ import { resources } from '../../api/schema/resources.ts';
 import { loadProto } from '../../wire/proto/load.ts';
 import { openapiV2Proto } from '../../wire/proto/openapi-v2.ts';
 import { fakeContext, type FakeReply } from '../testing/fake-context.ts';
-import { byGroupVersion, documentV2, documentV3 } from './documents.ts';
+import { byGroupVersion, documentV2, documentV3, hashOf } from './documents.ts';
 import type { DocumentV3, Schema } from './openapi-types.ts';
 import { openApiRoutes } from './openapi-routes.ts';
 import { groupVersionWord } from './operations.ts';
@@ -162,6 +162,16 @@ void t.test('the index has hashed URLs, so clients can cache each document forev
   t.equal(stale.code, 301);
   t.equal(stale.headers['location'], url);
   t.equal((await ask('/openapi/v3/apis/no.such/v1')).code, 404);
+});
+
+void t.test('clients may not cache the error if a document cannot be created', async (t) => {
+  const broken = byGroupVersion(resources)
+    .get('api/v1')!
+    .map((info) => ({ ...info, typeName: 'no.such.Type' }));
+  const route = openApiRoutes({ served: () => broken }).find(({ match }) => match === 'prefix')!;
+  const ctx = fakeContext({ path: `/openapi/v3/api/v1?hash=${hashOf(broken)}` });
+  await t.rejects(Promise.resolve(route.handle(ctx)));
+  t.equal(ctx.reply.headers['cache-control'], undefined);
 });
 
 void t.test('v2 is available in JSON and protobuf', async (t) => {
