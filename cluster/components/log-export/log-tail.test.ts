@@ -1,9 +1,10 @@
-import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { setLogAside } from '../set-log-aside.ts';
-import { type Position, readNextChunk } from './log-tail.ts';
+import { type Position, readNextChunk, recordsIn } from './log-tail.ts';
+import { containerRecords } from './read-records.ts';
 
 void t.test('across copies and truncations, no line is read twice, and none is skipped in silence', async (t) => {
   const folder = t.testdir();
@@ -41,4 +42,17 @@ void t.test('across copies and truncations, no line is read twice, and none is s
     read();
     t.strictSame([faults, next], [[], written + 1], `seed ${seed}`);
   }
+});
+
+void t.test("a container's last output is read even without a line break, once the log is quiet", (t) => {
+  const text = '2026-01-02T03:04:05Z stdout P {"ok":true}\n';
+  const path = join(t.testdir({ '0.log': text }), '0.log');
+  const readAfter = (ms: number) => {
+    const chunk = readNextChunk({ path, older: () => [] }, undefined, statSync(path).mtimeMs + ms);
+    const { records, bytes } = recordsIn(chunk!, containerRecords);
+    return [records.map((record) => record.text), bytes];
+  };
+  t.strictSame(readAfter(1000), [[], 0]);
+  t.strictSame(readAfter(60_000), [['{"ok":true}'], text.length]);
+  t.end();
 });

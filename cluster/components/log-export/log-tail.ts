@@ -28,6 +28,8 @@ export interface Chunk {
   readonly bytes: Buffer;
   /** true if the chunk ends a rotated file, so its last line is complete even without a line break */
   readonly isEnd: boolean;
+  /** true if the file has not changed for `quietMs` */
+  readonly isQuiet: boolean;
   readonly from: Position;
   /** true if lines between the last position and this chunk were deleted unread */
   readonly hasGap: boolean;
@@ -35,6 +37,8 @@ export interface Chunk {
 
 const chunkBytesMax = 256 * 1024;
 const headBytesMax = 256;
+/** How long to wait for the rest of a record. A container may exit without a final line break. */
+const quietMs = 10_000;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
@@ -93,7 +97,8 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
     const bytes = readAt(path, offset);
     if (bytes.length === 0) continue;
     const isEnd = path !== log.path && bytes.length < chunkBytesMax;
-    return { bytes, isEnd, from: { file: found.ino, head: headOf(path), offset, atMs: nowMs }, hasGap };
+    const isQuiet = nowMs - found.mtimeMs >= quietMs;
+    return { bytes, isEnd, isQuiet, from: { file: found.ino, head: headOf(path), offset, atMs: nowMs }, hasGap };
   }
   return undefined;
 }
@@ -101,11 +106,11 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
 /** True if a chunk has the maximum size, so more data may follow it. */
 export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;
 
-/** Reads the complete records of a chunk. It splits a record only if that record alone fills the chunk. */
+/** Reads the complete records of a chunk. Reads an incomplete one only if it fills the chunk or the log is quiet. */
 export function recordsIn(chunk: Chunk, read: RecordReader): Read {
-  const { bytes, isEnd } = chunk;
+  const { bytes, isEnd, isQuiet } = chunk;
   const complete = read(bytes, isEnd);
-  if (complete.bytes > 0 || !isFull(chunk)) return complete;
+  if (complete.bytes > 0 || !(isQuiet || isFull(chunk))) return complete;
   // a long container record spans many lines of the file, so split it at a line boundary
   return read(bytes.subarray(0, bytes.lastIndexOf('\n') + 1 || bytes.length), true);
 }
