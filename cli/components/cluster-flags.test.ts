@@ -6,6 +6,7 @@ import type { ComponentFlags } from '../../cluster/components/component-options.
 import { kubeletClientOf } from '../../cluster/components/replica.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { layoutOf } from '../../cluster/state/layout/layout.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { readPair } from '../../cluster/state/pki/pem-files.ts';
 import { checkClusterFlags, readClusterFlags } from './cluster-flags.ts';
@@ -129,6 +130,8 @@ void t.test('with --kubelet-* flags, an API server still finds kubelets and uses
   const client = (await kubeletClientOf(layout, silentLog, apiServer?.kubeletClient)).kubeletClient!;
   t.equal(client.timeoutMs, 9000);
   t.equal(client.hosts?.get('node-1'), '127.0.0.1');
+  saveState({ ...layout.config, nodes: { ...config.nodes, count: 2 } });
+  t.equal(client.hosts?.get('node-2'), '127.0.0.1', 'also those of nodes that are added later');
   const name = 'apiserver-kubelet-client';
   await ensurePki(layout, false, [name]);
   t.equal(clientPemNow(client).cert, readPair(layout.pkiDir, name).cert);

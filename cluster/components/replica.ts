@@ -152,6 +152,10 @@ export async function kubeletClientOf(
 ): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {
   if (!existsSync(join(layout.pkiDir, 'apiserver-kubelet-client.crt'))) return {};
   const latest = latestLayout(layout);
+  const loopbackOf = (node: string): string | undefined => {
+    const place = latest().nodes.find(({ name }) => name === node);
+    return place && loopbacksFor(place.podCidr)[0];
+  };
   return {
     kubeletClient: {
       ...(await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca')),
@@ -161,7 +165,7 @@ export async function kubeletClientOf(
         ? // a simulated node of another machine reports a loopback address, so take the node's address from the layout
           { get: (node) => nodesElsewhere(latest()).find(({ name }) => name === node)?.addresses[0] }
         : // nodes that share the host's network report the host's address, but their kubelets listen on loopback only
-          new Map(layout.nodes.map(({ name, podCidr }) => [name, loopbacksFor(podCidr)[0] ?? ''])),
+          { get: loopbackOf },
     },
   };
 }
