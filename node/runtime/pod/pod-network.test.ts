@@ -15,7 +15,7 @@ const run = promisify(execFile);
 const skip = ociMissing() ?? false;
 
 void t.test('pods reach each other and the node; a disconnected pod frees its address', { skip }, async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
+  const folder = await mkdtemp(join(tmpdir(), 'kuorum net-'));
   const network = await PodNetwork.own(join(folder, 'node'));
   const pods = ['aaaa', 'bbbb'];
   t.teardown(async () => {

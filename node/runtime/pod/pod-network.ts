@@ -181,7 +181,7 @@ export class PodNetwork {
     try {
       await links(
         this.namespace,
-        `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
+        `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns "${podNamespace}"`,
         `link set ${name} master ${bridge} up`,
         // for several seconds, the neighbor cache may still map this IP address to the MAC address of an earlier pod
         ...addresses.map((address) => `neighbour flush to ${address} dev ${bridge}`),
