@@ -60,7 +60,7 @@ export function streamingHandlers(runtime: OciContainerRuntime, server: Streamin
           await joinAttach(process, streams, {
             folder: containers.folderOf(container.id),
             hasInput: stdin || tty,
-            inputEndsOnce: stdinOnce,
+            inputEndsOnce: stdinOnce && !tty, // as in containerd, a terminal stays open for the next client
             clock: runtime.options.clock,
           });
           return statusOf(0);

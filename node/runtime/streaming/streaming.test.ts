@@ -226,6 +226,25 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     t.pass();
   });
 
+  await t.test('a container with a terminal keeps its stdin for the next client, even with stdinOnce', async () => {
+    const config = containerOf('while read -r line; do echo "got $line"; done', {
+      stdin: true,
+      stdinOnce: true,
+      tty: true,
+    });
+    const other = await startContainer(node.client, podNamed('terminal', ''), config);
+    const asked = { containerId: other.containerId, stdin: true, stdout: true, stderr: false, tty: true };
+    for (const word of ['first', 'second']) {
+      const client = await connect((await node.client.call('Attach', asked)).url, command);
+      for (const name of ['error', 'stdout', 'resize']) client.open(name);
+      const stdin = client.open('stdin');
+      stdin.write(Buffer.from(`${word}\n`));
+      await eventually('the reply arrives', () => client.heard['stdout']?.includes(`got ${word}`) === true);
+      stdin.end();
+      await eventually('the session ends', () => client.over.has('error'));
+    }
+  });
+
   await t.test('without stdinOnce, attach ends as soon as the client closes its input', async () => {
     const other = await startContainer(
       node.client,
