@@ -2,9 +2,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { SimulatedProcess } from './simulated-process.ts';
 
-/** Returns a line in CRI's format: `2026-01-02T03:04:05.678000000Z stdout F text`. */
+/** Returns each line of `text` in CRI's format: `2026-01-02T03:04:05.678000000Z stdout F text`. */
 export const criLogLine = (rfc3339: string, stream: 'stdout' | 'stderr', text: string): string =>
-  `${rfc3339} ${stream} F ${text}\n`;
+  text
+    .split('\n')
+    .map((line) => `${rfc3339} ${stream} F ${line}\n`)
+    .join('');
 
 const simulationNotice = 'kuorum-embedded: this container is simulated, no process runs';
 
