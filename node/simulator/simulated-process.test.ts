@@ -123,3 +123,9 @@ void t.test('parseDurationMs reads a bare number as seconds, and refuses invalid
   t.strictSame(['1m', '5', 'x', ''].map(parseDurationMs), [60_000, 5000, undefined, undefined]);
   t.end();
 });
+
+void t.test('a program that is made to exit at once prints all its lines first', async (t) => {
+  const linesOf = (script: string) => simulatedProcess(['sh', '-c', script], { instant: 'true' }).lines;
+  t.strictSame(linesOf('sleep 5; echo done'), [{ atMs: 0, text: 'done' }]);
+  t.strictSame(linesOf('sleep 5; echo up; nginx'), [{ atMs: 5000, text: 'up' }], 'a server keeps its times');
+});

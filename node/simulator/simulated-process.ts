@@ -177,7 +177,8 @@ export function simulatedProcess(
   const walk: Walk = { atMs: 0, lastCode: 0, ended: false, forever: false, unknownEnds: runsToCompletion, lines: [] };
   if (argv.length > 0) runCommand(argv, walk);
   else runUnknown(walk);
-  const runMs = simulation[instantSetting] === undefined ? walk.atMs : 0;
+  const isInstant = simulation[instantSetting] !== undefined && !walk.forever;
+  const runMs = isInstant ? 0 : walk.atMs;
   const guessed = walk.forever ? { code: 0, afterMs: Infinity } : { code: walk.lastCode, afterMs: runMs };
   const code = simulation['exit'];
   const scripted = code === undefined ? undefined : { code: Number(code) & 255, afterMs: 0 };
@@ -189,6 +190,6 @@ export function simulatedProcess(
     termCode: term === 'ignore' ? undefined : Number(term ?? exitCodeSigterm) & 255,
     termAfterMs: parseDurationMs(simulation['stop-after'] ?? '') ?? 0,
     startFails: simulation['start'] === 'fail',
-    lines: walk.lines,
+    lines: isInstant ? walk.lines.map(({ text }) => ({ atMs: 0, text })) : walk.lines,
   };
 }
