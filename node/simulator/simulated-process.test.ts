@@ -129,3 +129,13 @@ void t.test('a program that is made to exit at once prints all its lines first',
   t.strictSame(linesOf('sleep 5; echo done'), [{ atMs: 0, text: 'done' }]);
   t.strictSame(linesOf('sleep 5; echo up; nginx'), [{ atMs: 5000, text: 'up' }], 'a server keeps its times');
 });
+
+void t.test('comments do not change what a script does', (t) => {
+  const run = (script: string) => simulatedProcess(['sh', '-c', script]);
+  const lines = ['echo "a #1" b#c', 'sleep 5', 'exit 3'];
+  for (const comment of ['# note', "# it's done; exit 1", '# a | b']) {
+    t.strictSame(run([comment, ...lines].join(` ${comment}\n`)), run(lines.join('\n')), comment);
+  }
+  t.equal(run(lines.join('\n')).lines[0]?.text, 'a #1 b#c');
+  t.end();
+});

@@ -83,6 +83,7 @@ const instant = new Set(
 const shells = new Set(['sh', 'bash', 'ash', 'dash']);
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 const unquote = (text: string): string => text.replace(/(["'])(.*?)\1/g, '$2');
+const withoutComments = (script: string): string => script.replace(/("[^"]*"|'[^']*')|(?<![^\s;&|])#.*/g, '$1');
 
 function runSleep(args: readonly string[], walk: Walk): void {
   const total = args.reduce((sum, arg) => sum + (parseDurationMs(arg) ?? NaN), 0);
@@ -122,7 +123,7 @@ function runShell(args: readonly string[], walk: Walk): void {
     // a plain `sh` without a terminal reads EOF and exits, but `sh script.sh` counts as an unknown program
     if (args.some((arg) => !arg.startsWith('-'))) runUnknown(walk);
   } else {
-    runScript(script, walk);
+    runScript(withoutComments(script), walk);
     walk.ended = false; // `exit` ends only the inner shell
   }
 }
@@ -146,7 +147,7 @@ function runScript(script: string, walk: Walk): void {
     const skip = (operator === '&&' && walk.lastCode !== 0) || (operator === '||' && walk.lastCode === 0);
     const text = (parts[i] ?? '').trim().replace(/\d?>{1,2}\s*\S+/g, '');
     const words = text.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g)?.map(unquote) ?? [];
-    if (skip || words.length === 0 || words[0]?.startsWith('#')) continue;
+    if (skip || words.length === 0) continue;
     const printed = walk.lines.length;
     runCommand(words, walk);
     if (/(?<![2>])>(?!&[12]|\s*\/dev\/std)/.test(parts[i] ?? '')) walk.lines.length = printed; // the output went to a file
