@@ -14,6 +14,7 @@ void t.test('Preemptor deletes victims under a hold, so that a restore ends the 
     client,
     recorderOf: () => ({ event() {} }),
     nominations: { lowerOn: () => [] },
+    requeue: () => false,
     clock: systemClock,
     log: silentLog,
   } as unknown as PreemptorOptions);

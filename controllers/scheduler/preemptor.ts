@@ -28,6 +28,8 @@ export interface PreemptorOptions {
   readonly recorderOf: (pod: Pod) => EventRecorder;
   readonly nominations: Nominations;
   readonly budgets: Lister<PodDisruptionBudget>;
+  /** returns a victim to the queue if it still waits to be bound, for example for its volumes; false otherwise */
+  readonly requeue: (victim: Pod) => boolean;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -117,7 +119,7 @@ export class Preemptor {
     return { text: `found a placement for podgroup, preempting ${victims.length} victims`, victims };
   }
 
-  /** Deletes all victims. Rejects if one cannot be deleted. */
+  /** Deletes or requeues all victims. Rejects if one cannot be deleted. */
   async execute(pod: Pod, { node, victims }: Preemption): Promise<void> {
     const { client, nominations } = this.#options;
     await asOneDecision(client, async () => {
@@ -138,12 +140,12 @@ export class Preemptor {
     pod: Pod,
     { what, uid, node }: { readonly what: string; readonly uid: string | undefined; readonly node: string },
   ): Promise<void> {
-    const { client, recorderOf, clock, log } = this.#options;
+    const { client, recorderOf, requeue, clock, log } = this.#options;
     const message = `${profileNameOf(pod)}: preempting to accommodate a higher priority ${what}`;
     const disruption = { reason: preemptionReason, message, fail: false };
     const evict = async (victim: Pod): Promise<void> => {
       if (victim.metadata?.deletionTimestamp) return;
-      await disruptPod(client.resource(pods), victim, disruption, rfc3339(clock.nowMs()));
+      if (!requeue(victim)) await disruptPod(client.resource(pods), victim, disruption, rfc3339(clock.nowMs()));
       log.info({ pod: keyOf(pod), victim: keyOf(victim), node }, 'preempted');
       recorderOf(pod).event(pods, victim, 'Normal', 'Preempted', `Preempted by ${what} ${uid} on node ${node}`);
     };

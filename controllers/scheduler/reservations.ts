@@ -6,7 +6,7 @@ import type { NodeInfo, PodInfo } from './framework.ts';
 /**
  * The reservation that a plugin holds for a pod between the choice of its node and the binding.
  * The scheduler calls `permit`, `preBind` and `bound` in this order, or `unreserve` if a step fails.
- * `signal` aborts if the pod or the node is deleted, or the scheduler stops.
+ * `signal` aborts if the pod or the node is deleted, the pod is preempted, or the scheduler stops.
  */
 export interface Reservation {
   /** Resolves once the pod may be bound, and rejects if it may not. */
@@ -37,6 +37,7 @@ export class Reservations {
   readonly #abort = new AbortController();
   readonly #clock: Clock;
   readonly #log: Log;
+  #isPrepared = false;
 
   private constructor(node: string, held: readonly Reservation[], clock: Clock, log: Log) {
     this.node = node;
@@ -80,11 +81,14 @@ export class Reservations {
       cancel();
     }
     for (const each of this.#held) await each.preBind?.(signal);
+    signal.throwIfAborted();
+    this.#isPrepared = true;
   }
 
-  /** Aborts the plugins' waits, so that `prepare` rejects with `reason`. */
-  cancel(reason: string): void {
+  /** Aborts the plugins' waits, so that `prepare` rejects with `reason`. False if it has already resolved. */
+  cancel(reason: string): boolean {
     this.#abort.abort(new Error(reason));
+    return !this.#isPrepared;
   }
 
   bound(): void {

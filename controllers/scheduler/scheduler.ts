@@ -184,7 +184,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
   };
   const forget = (pod: Pod): void => {
     const uid = pod.metadata?.uid ?? '';
-    loop.deleted(uid);
+    loop.cancelWait(uid, 'the pod was deleted');
     nominations.delete(uid);
     const removed = cache.removePod(uid);
     waiting.remove(pod);
@@ -291,7 +291,8 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   const claims = new ClaimBinder(client, cache.devices, clock, (pod) => profileOf(pod)?.devicesBoundMs, recorderOf);
   const nominations = new Nominations((): void => loop.changed('pod-removed'));
   const budgets = factory.informer(podDisruptionBudgets).lister;
-  const preemptor = new Preemptor({ client, recorderOf, nominations, budgets, clock, log });
+  const requeue = ({ metadata }: Pod): boolean => loop.cancelWait(metadata?.uid ?? '', 'the pod was preempted');
+  const preemptor = new Preemptor({ client, recorderOf, nominations, budgets, requeue, clock, log });
   const loop = new SchedulingLoop({
     client,
     cache,

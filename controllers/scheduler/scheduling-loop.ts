@@ -100,8 +100,8 @@ export class SchedulingLoop {
     this.#wake();
   }
 
-  deleted(uid: string): void {
-    this.#binder.deleted(uid);
+  cancelWait(uid: string, reason: string): boolean {
+    return this.#binder.cancelWait(uid, reason);
   }
 
   nodeDeleted(name: string): void {

@@ -7,6 +7,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep } from '../../base/clock.ts';
+import { untilAborted } from '../../base/abort.ts';
 import { ApiError } from '../../client/types.ts';
 import { pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -174,4 +175,18 @@ void t.test('a conflict before the binding releases the reservation, and the pod
   create('a', '1');
   await eventually('two attempts', () => steps.length === 2);
   t.strictSame(steps, ['released', 'bound']);
+});
+
+void t.test('a pod that is preempted before its binding is scheduled again, not deleted', async (t) => {
+  let attempts = 0;
+  const reserve = (): Reservation | undefined => (attempts++ === 0 ? { preBind: untilAborted } : undefined);
+  const reservePlugins = [{ name: 'SlowVolumes', reserve }];
+  const { create, isBound, server } = await scheduledCluster(t, ['n1'], { reservePlugins });
+  const { spec } = create('low', '3');
+  await eventually('the victim waits', () => attempts === 1);
+  server.store.create(pods, 'default', { metadata: { name: 'high' }, spec: { ...spec, priority: 1 } } as Pod);
+  await eventually('the preemptor is bound', () => isBound('high'));
+  t.notOk(isBound('low'));
+  server.store.delete(pods, 'default', 'high', { gracePeriodSeconds: 0 });
+  await eventually('the victim is bound', () => isBound('low'));
 });

@@ -61,9 +61,9 @@ export class PodBinder {
     this.#preparing.add(ready);
   }
 
-  /** Call it when a pod is deleted. It cancels the pod's wait for permission, volumes or devices. */
-  deleted(uid: string): void {
-    this.#reserved.get(uid)?.cancel('the pod was deleted');
+  /** Cancels the pod's wait for permission, volumes or devices. False if the pod is not waiting for them. */
+  cancelWait(uid: string, reason: string): boolean {
+    return this.#reserved.get(uid)?.cancel(reason) ?? false;
   }
 
   /** Cancels the waits of the pods that were to run on this node, so that they are scheduled again. */
