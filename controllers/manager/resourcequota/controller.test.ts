@@ -84,3 +84,14 @@ void t.test(
     test.strictSame(status()?.hard, { pods: '2' });
   },
 );
+
+void t.test('a deleted quota still releases usage while a finalizer keeps it', async (test) => {
+  const { create, store } = await startCluster(test, { controllers: ['resourcequota-controller'], leaderElect: false });
+  const used = () => (store.get(resourceQuotas, 'default', 'q') as ResourceQuota).status?.used?.['pods'];
+  create(pods, { metadata: { name: 'p' }, spec: { containers: [] } });
+  create(resourceQuotas, { metadata: { name: 'q', finalizers: ['example.com/keep'] }, spec: { hard: { pods: '1' } } });
+  store.delete(resourceQuotas, 'default', 'q', undefined);
+  await eventually('the pod is counted', () => used() === '1');
+  store.delete(pods, 'default', 'p', undefined);
+  await eventually('its usage is released', () => used() === '0');
+});

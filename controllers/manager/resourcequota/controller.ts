@@ -16,7 +16,6 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     name: 'resourcequota',
     workers: 5,
     for: resourceQuotas,
-    only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
     // Ignore status updates, which come from this controller and from admission.
     when: changed(({ spec }) => spec),
     watches: [usage],
