@@ -157,7 +157,11 @@ async function openPath(path: string, workFolder: string): Promise<ArchiveFiles>
   const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
     throw error.code === 'ENOENT' ? new ImageError('not-found', `no such file: ${path}`) : error;
   });
-  return found.isDirectory() ? new FolderFiles(path) : unpacked(path, createReadStream(path), workFolder);
+  if (found.isDirectory()) return new FolderFiles(path);
+  const file = await open(path).catch((error: Error) => {
+    throw new ImageError('invalid', `cannot read the archive: ${error.message}`, { cause: error });
+  });
+  return unpacked(path, file.createReadStream(), workFolder).finally(() => file.close());
 }
 
 async function unpacked(path: string, source: Readable, workFolder: string): Promise<ArchiveFiles> {

@@ -1,5 +1,7 @@
 import { execFile } from 'node:child_process';
-import { mkdir, readFile, readdir, rm, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, readdir, rm, utimes, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -271,6 +273,16 @@ void t.test('load explains why a file is not an image archive', async (t) => {
   };
   for (const [name, expected] of Object.entries(cases)) await t.rejects(store.load(join(root, name)), expected, name);
   t.strictSame(await readdir(join(root, 'store', 'incoming')), []);
+});
+
+void t.test('load reports a file that it cannot open', async (t) => {
+  const store = await ImageStore.open(t.testdir());
+  const folder = await mkdtemp(join(tmpdir(), 'load-'));
+  const path = join(folder, 'app.tar');
+  // root can open a file of any mode, but not a socket
+  const server = createServer().listen(path);
+  t.teardown(() => rm(folder, { recursive: true }).finally(() => server.close()));
+  await t.rejects(store.load(path), { name: 'ImageError', message: /^cannot read the archive: .*app\.tar/ });
 });
 
 void t.test('only a forced pull replaces an image that was loaded from a file', async (t) => {
