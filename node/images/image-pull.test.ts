@@ -67,6 +67,20 @@ void t.test('pull picks this platform’s image from an index, and downloads onl
   await t.rejects(store.pull(`${name}:absent`), { code: 'not-found', message: 'manifest unknown' });
 });
 
+void t.test('a download starts over if the registry refuses to resume it', async (t) => {
+  const { registry, store } = await setup(t);
+  const image = makeImage([['app']]);
+  const [layer = Buffer.alloc(0)] = image.layers;
+  registry.putImage('v1', image);
+  registry.intercept = ({ headers }, response) => {
+    if (headers.range !== undefined) response.writeHead(416).end('no ranges');
+    else if (blobRequests(registry, digestOf(layer)).length === 1) response.end(layer.subarray(0, 10));
+    return response.writableEnded;
+  };
+  t.equal((await store.pull(`${registry.host}/app:v1`)).id, digestOf(image.config));
+  t.equal(blobRequests(registry, digestOf(layer)).length, 3);
+});
+
 void t.test('concurrent pulls download each layer once, even if several images share it', async (t) => {
   const { registry, store, root } = await setup(t);
   const one = makeImage([['base'], ['one']]);

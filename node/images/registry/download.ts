@@ -76,7 +76,7 @@ async function receive(client: RegistryClient, { digest, size }: Descriptor, par
   const start = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? ''))?.[1];
   if (answer.statusCode !== 206 || Number(start) !== partial.bytes) await partial.restart();
   if (answer.statusCode === 416 || (answer.statusCode === 206 && Number(start) !== partial.bytes)) {
-    answer.body.destroy();
+    await answer.body.dump();
     return;
   }
   const chunks = (answer.body as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
