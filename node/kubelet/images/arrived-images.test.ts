@@ -12,6 +12,7 @@ void t.test('the pull back-off of a container ends once its missing image appear
         { name: 'late', image: 'late' },
         { name: 'refused', image: 'here' },
       ],
+      ephemeralContainers: [{ name: 'debugger', image: 'late' }],
     },
   };
   const clock = { ...systemClock, monotonicMs: () => 1000 };
@@ -21,11 +22,12 @@ void t.test('the pull back-off of a container ends once its missing image appear
   const cri = { call } as unknown as CriClient;
   t.equal(await checkArrivedImages(record, cri, clock), Infinity, 'no container waits for an image');
   const waiting = { reason: 'ImagePullBackOff', message: '', retryAtMs: 300_000 };
-  for (const name of ['late', 'refused']) record.waiting.set(name, waiting);
+  for (const name of ['late', 'refused', 'debugger']) record.waiting.set(name, waiting);
   const times = (): (number | undefined)[] => ['late', 'refused'].map((name) => record.waiting.get(name)?.retryAtMs);
   t.equal(await checkArrivedImages(record, cri, clock), 11_000);
   t.strictSame(times(), [300_000, 300_000]);
   images.add('late');
   await checkArrivedImages(record, cri, clock);
   t.strictSame(times(), [1000, 300_000]);
+  t.equal(record.waiting.get('debugger')?.retryAtMs, 1000, 'also for an ephemeral container');
 });

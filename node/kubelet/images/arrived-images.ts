@@ -1,3 +1,4 @@
+import { allContainers } from '../../../api/pods/containers.ts';
 import { elapsedMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -17,9 +18,8 @@ export async function checkArrivedImages(
   clock: Clock,
 ): Promise<number> {
   const nowMs = elapsedMs(clock);
-  const { containers = [], initContainers = [] } = record.pod?.spec ?? {};
   let nextMs = Infinity;
-  for (const { name, image = '' } of [...initContainers, ...containers]) {
+  for (const { name, image = '' } of allContainers(record.pod ?? {})) {
     const waiting = record.waiting.get(name);
     if (waiting === undefined || !pullErrors.has(waiting.reason) || waiting.retryAtMs <= nowMs) continue;
     const isHere = Boolean((await cri.call('ImageStatus', { image: { image } })).image);
