@@ -53,3 +53,9 @@ void t.test('a binding fails if the provisioner refuses the node before the cach
   binder.changed();
   await t.rejects(binding, /no volume could be provisioned/);
 });
+
+void t.test('a binding fails as soon as its chosen volume is deleted', async (t) => {
+  const decisions = binderWith(['v1']).binder.decide(podOf('a'), node);
+  const { binder } = binderWith([]);
+  await t.rejects(binder.bind(podOf('a'), node, decisions, new AbortController().signal), /"v1" was deleted/);
+});

@@ -64,6 +64,9 @@ export class VolumeBinder implements ReservePlugin {
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
     while (!this.#areBound(pod, node, asked)) {
       signal.throwIfAborted();
+      for (const name of decisions.flatMap(({ volume }) => volume?.metadata?.name ?? [])) {
+        if (this.#storage.volumes.get(name) === undefined) throw new Error(`persistentvolume "${name}" was deleted`);
+      }
       const leftMs = untilMs - this.#clock.monotonicMs();
       if (leftMs <= 0) throw new Error('timed out waiting for the claims to be bound');
       await this.#waiting.wait(leftMs, this.#clock, signal);
