@@ -33,7 +33,7 @@ function basicOf({ username, password, auth }: PullAuth = {}): string | undefine
 function tokenOf(body: string): unknown {
   try {
     const parsed = JSON.parse(body) as { token?: unknown; access_token?: unknown } | null;
-    return parsed?.token ?? parsed?.access_token;
+    return parsed?.token || parsed?.access_token;
   } catch {
     return undefined;
   }
