@@ -3,7 +3,8 @@ import t from 'tap';
 import { linkFileOf } from '../state/config/machine-table.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
-import { archivesOf, forgetArchives, shareArchive } from './shared-images.ts';
+import type { Host } from './admission.ts';
+import { ImageFetcher, archivesOf, forgetArchives, shareArchive } from './shared-images.ts';
 
 void t.test('an archive is deleted once each of its names was loaded again or removed', async (t) => {
   const dataDir = t.testdir({ 'app.tar': '' });
@@ -19,4 +20,18 @@ void t.test('an archive is deleted once each of its names was loaded again or re
     [['app:2', 'app:latest']],
   );
   t.equal(readdirSync(linkFileOf(dataDir, 'images')).length, 2);
+});
+
+void t.test('a machine that announced a new archive is asked again if its list did not arrive', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
+  const other = { name: 'b', key: 'b', replicas: [], nodes: [], isLearner: false, isFirst: false };
+  let calls = 0;
+  const call = () => (++calls === 2 ? Promise.reject(new Error('no answer in time')) : Promise.resolve([]));
+  const link = { table: { machines: [other], own: 'a' }, isUp: () => true, call };
+  const fetcher = new ImageFetcher({ link, layout: () => layout } as unknown as Host);
+  await fetcher.follow();
+  await t.rejects(fetcher.fetchFrom(other), /no answer in time/);
+  await fetcher.follow();
+  await fetcher.follow();
+  t.equal(calls, 3);
 });

@@ -165,6 +165,7 @@ export class ImageFetcher {
   async #fetch(machine: Machine): Promise<void> {
     const { link, layout } = this.#host;
     if (layout().nodes.length === 0) return;
+    this.#askAtMs.delete(machine.key); // so that `follow` asks again if this call fails
     const archives = checked(isArchives, await link.call(machine, { service: 'images' }, listMs));
     this.#askAtMs.set(machine.key, Infinity);
     let fault: Error | undefined;
