@@ -35,6 +35,7 @@ export async function containerLogs({ options, request, response, parts, query }
     const { status } = await options.cri.call('ContainerStatus', { containerId: id });
     const abort = new AbortController();
     response.once('close', () => abort.abort());
+    if (response.destroyed) abort.abort(); // the client has already disconnected, so no event will follow
     const openLog = options.openLog;
     const source = {
       path: status.logPath,

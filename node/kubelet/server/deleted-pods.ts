@@ -30,6 +30,7 @@ export async function deletedPods({ options, response, parts, query }: KubeletRe
   }
   const abort = new AbortController();
   response.once('close', () => abort.abort());
+  if (response.destroyed) abort.abort(); // the client has already disconnected, so no event will follow
   try {
     const wanted = { ...logOptionsOf(query, clock.nowMs()), follow: false };
     response.writeHead(200, { 'content-type': 'text/plain' });

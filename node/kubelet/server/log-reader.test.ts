@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { appendFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, get } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -104,4 +105,24 @@ void t.test('readLog joins the lines of one read into one piece', async (t) => {
   const pieces: string[] = [];
   for await (const piece of readLog(source, all)) pieces.push(piece.toString());
   t.strictSame(pieces, ['a\n'.repeat(100)]);
+});
+
+void t.test('the kubelet stops reading a log if its client has already disconnected', async (t) => {
+  const logPath = await fileWith(t, text);
+  const containerStatuses = [{ name: 'c', containerID: 'x://1', state: { running: {} } }];
+  const pod = { spec: { containers: [{ name: 'c' }] }, status: { containerStatuses } };
+  const cri = { call: async () => ({ status: { logPath, state: server.listening && containerState.running } }) };
+  const options = { podNamed: () => pod, deletedLogs: { pathsOf: async () => [logPath] }, clock: systemClock, cri };
+  const asked = { options, parts: ['', 'default', 'p', 'c'], query: new URLSearchParams('follow=true') };
+  const server = createServer();
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  for (const handler of [containerLogs, deletedPods]) {
+    const client = get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).on('error', () => {});
+    const [request, response] = (await once(server, 'request')) as [IncomingMessage, ServerResponse];
+    client.destroy();
+    await once(response, 'close');
+    await Promise.race([handler({ ...asked, request, response } as never), once(AbortSignal.timeout(5000), 'abort')]);
+    t.ok(response.writableEnded, handler.name);
+  }
 });
