@@ -19,6 +19,10 @@ const cases: Readonly<Record<string, [slices: EndpointSlice[], places: string]>>
     [slice(['10.0.0.2'], { ports: [{ name: 'http', port: 1, protocol: 'UDP' }] })],
     '',
   ],
+  'no endpoints with a port that is out of range': [
+    [-1, 0, 65_535, 80_800].map((port) => slice(['10.0.0.2'], { ports: [{ name: 'http', port }] })),
+    '10.0.0.2:65535',
+  ],
   'only IPv4 endpoints': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
   'an endpoint that is in two slices appears once': [
     [slice(['10.0.0.2'], {}, { ready: false }), slice(['10.0.0.2', '10.0.0.1'])],

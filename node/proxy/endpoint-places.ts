@@ -52,7 +52,8 @@ export function endpointPlaces(
   for (const { addressType, endpoints, ports } of slices) {
     if (addressType !== family) continue;
     const port = ports?.find((each) => (each.name ?? '') === name && (each.protocol ?? 'TCP') === protocol)?.port;
-    if (port === undefined) continue;
+    // the API accepts any number here, and one invalid port would make the firewall reject the rules of all Services
+    if (port === undefined || port < 1 || port > 65_535) continue;
     for (const endpoint of endpoints ?? []) {
       if (endpoint.addresses.length === 0 || view.isSimulated(endpoint)) continue;
       const place = placeOf(endpoint, port, view);
