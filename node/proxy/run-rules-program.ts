@@ -7,11 +7,12 @@ const errorBytesMax = 500;
 export function runRulesProgram(program: string, args: readonly string[], input = '', name = program): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...process.env, PATH: searchPath() } });
+    child.on('error', (error) => reject(new Error(`cannot run ${name}: ${error.message}`, { cause: error })));
+    if (child.pid === undefined) return; // 'error' follows. After EMFILE, the child has no streams
     const output: Buffer[] = [];
     const errors: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
-    child.on('error', (error) => reject(new Error(`cannot run ${name}: ${error.message}`, { cause: error })));
     child.on('close', (code) => {
       const message = Buffer.concat(errors).toString().slice(0, errorBytesMax).trim();
       if (code === 0) resolve(Buffer.concat(output).toString());
