@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -43,4 +44,17 @@ void t.test('DNS names appear and disappear with Services and their endpoints', 
   t.strictSame(find('shop.svc.cluster.local'), []);
   await client.resource(services).delete('db', 'shop');
   await eventually('the name is gone', () => find('db.shop.svc.cluster.local') === 'missing');
+});
+
+void t.test('a stop before the names are loaded causes no unhandled rejection', async (t) => {
+  const api = new FakeApiServer([services, endpointSlices]);
+  const client = createKubeClient({ servers: [await api.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await api.close();
+  });
+  const names = new KnownNames(client, silentLog);
+  await names.stop();
+  await setImmediate();
+  t.equal(names.isSynced, false);
 });

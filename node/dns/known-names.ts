@@ -94,6 +94,7 @@ export class KnownNames implements NameSource {
     this.#slices.addHandlers(handlers);
     this.#factory.start();
     this.synced = this.#factory.synced().then(() => void (this.isSynced = true));
+    this.synced.catch(() => {}); // an early `stop()` rejects it, and not every caller awaits it
   }
 
   /** Resolves with false if the names are not loaded in time. */
