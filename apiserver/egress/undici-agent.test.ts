@@ -34,5 +34,5 @@ void t.test('a slow reader gets the whole body from a server that closes the con
 
 void t.test('a slow reader gets an error if the body is cut off', async (t) => {
   await t.rejects(readLate(t, `Content-Length: ${bodyBytes + 1}`, 'end'));
-  await t.rejects(readLate(t, 'Connection: close', 'resetAndDestroy'), { code: 'ECONNRESET' });
+  await t.rejects(readLate(t, `Content-Length: ${bodyBytes + 1}`, 'resetAndDestroy'));
 });

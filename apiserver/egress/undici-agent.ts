@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net';
 import { callbackify } from 'node:util';
 import { Agent, buildConnector, fetch, request } from 'undici';
 import type { Dispatcher, RequestInit, Response } from 'undici';
@@ -40,50 +39,12 @@ export function throughProxy(
   };
 }
 
-/** The private HTTP/1 parser that undici attaches to a socket. */
-interface Parser {
-  paused: boolean;
-  shouldKeepAlive: boolean;
-  readonly ptr: number;
-  readonly llhttp: { llhttp_resume(ptr: number): void };
-  resume(): void;
-}
-
-/**
- * Works around a bug in undici 7.30. If a connection without keep-alive ends while a slow reader has paused the parser,
- * undici fails `assert(!this.paused)` in an event listener, which ends the process. Call this before undici listens.
- */
-function guardPausedParser(socket: Socket): void {
-  const ifPaused = (action: (parser: Parser) => void) => (): void => {
-    const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'parser');
-    const parser = key && (Reflect.get(socket, key) as Parser | null);
-    if (parser?.paused === true && !parser.shouldKeepAlive) action(parser);
-  };
-  const finish = ifPaused((parser) => {
-    parser.resume();
-    // a body without a length pauses the parser again, although no input is left
-    parser.llhttp.llhttp_resume(parser.ptr);
-    parser.paused = false;
-  });
-  // for a keep-alive connection, undici skips the assertion and fails the body
-  const fail = ifPaused((parser) => (parser.shouldKeepAlive = true));
-  socket.on('end', finish).on('error', fail).on('close', fail);
-}
-
 /** The part of HttpAgent that needs undici. HttpAgent imports this module only on first use. */
 export class UndiciAgent {
   readonly dispatcher: Agent;
 
-  constructor(
-    options: Omit<Agent.Options, 'connect'> & { connect?: buildConnector.BuildOptions | buildConnector.connector },
-  ) {
-    const open = typeof options.connect === 'function' ? options.connect : buildConnector(options.connect ?? {});
-    const connect: buildConnector.connector = (target, callback) =>
-      open(target, (...result) => {
-        if (result[1]) guardPausedParser(result[1]);
-        callback(...result);
-      });
-    this.dispatcher = new Agent({ maxHeaderSize: headerBytesMax, ...options, connect });
+  constructor(options: Agent.Options) {
+    this.dispatcher = new Agent({ maxHeaderSize: headerBytesMax, ...options });
   }
 
   request(url: string, options: RequestOptions): Promise<Dispatcher.ResponseData> {
