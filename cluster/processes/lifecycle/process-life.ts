@@ -39,11 +39,18 @@ export async function runUntilSignal(parts: readonly Part[], log: Log, moreMs = 
     for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, () => resolve(name));
   });
   const readiness = parts.flatMap(({ ready }) => ready ?? []);
-  void Promise.all(readiness).then(() => notifyReady(log));
+  let isStopping = false;
+  void Promise.all(readiness).then(
+    () => notifyReady(log),
+    (error: unknown) => {
+      if (!isStopping) throw error; // stopping a part may reject its `ready`
+    },
+  );
   const failures = parts.flatMap((part) =>
     part.failed ? [part.failed.then((error) => ({ part: part.name, error }))] : [],
   );
   const end = await Promise.race([signalled, ...failures]);
+  isStopping = true;
   if (typeof end === 'string') log.info({ signal: end }, 'stopping');
   else log.error({ part: end.part, error: end.error.message }, `${end.part} failed: ${end.error.message}`);
   const failed = typeof end !== 'string';
