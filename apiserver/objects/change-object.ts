@@ -1,4 +1,5 @@
 import { machineTimeMs } from '../../base/clock.ts';
+import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newNotFound } from '../../api/meta/status.ts';
 import { loadWarnings } from '../../api/warnings/simulation-warnings.ts';
@@ -44,8 +45,12 @@ export async function changeObject(
   const key = keyOf(entry, storage.prefix, namespace, name);
   /** the response, if it differs from the stored object */
   let shown: KubeObject | undefined;
+  let previous: { readonly revision: number; readonly change: NextVersion } | undefined;
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
+    // The object is unchanged, so another Service took the chosen addresses or ports. A second admission would charge
+    // quotas again, and with a slow webhook we could lose every race.
+    if (previous?.revision === stored.modRevision && previous.change.reallocate) return previous.change.reallocate();
     const current = inRequestedVersion(entry, stored).object;
     // with `isComplete`, no worker thread is needed: the defaults are set, and the large fields are unchanged
     const large = options.isComplete !== true && isLargeChange(write, current, stored.storedBytes);
@@ -57,7 +62,10 @@ export async function changeObject(
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);
     shown = change?.last;
     if (change === undefined) return { object: stored.object, checksOnly: dryRun };
-    if (!dryRun) return change;
+    if (!dryRun) {
+      previous = { revision: stored.modRevision, change };
+      return change;
+    }
     if (change.object !== 'delete') shown = await storage.store.preview(change.object);
     return { object: stored.object, checksOnly: true };
   };
@@ -68,6 +76,8 @@ export async function changeObject(
 interface NextVersion extends Change {
   /** if this change removes the object: its final state, for the response */
   readonly last?: KubeObject;
+  /** for a Service: returns the same change with newly chosen addresses and ports */
+  readonly reallocate?: () => Promise<Change>;
 }
 
 /** Runs defaulting, admission and validation, and returns the change to store; undefined if nothing has changed. */
@@ -93,7 +103,8 @@ async function nextVersion(
   const complete = checked?.object ?? (await checkOnMainThread(write, object, before));
   const allocator = entry.allocator && services.allocators[entry.allocator];
   const removes = isGone(entry, complete);
-  const reserved = subresource === '' && !removes ? await allocator?.reserve(complete, current) : undefined;
+  const unallocated = allocator !== undefined && subresource === '' && !removes ? clone(complete) : undefined;
+  const reserved = unallocated && (await allocator?.reserve(complete, current));
   await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
   for (const warning of [...(warnings ?? []), ...loadWarnings(complete.metadata, current.metadata)])
@@ -102,7 +113,15 @@ async function nextVersion(
   // the allocator runs after `checkLarge`, and may copy the old addresses and ports into the object, so compare again
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
-  return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };
+  const { keepsManagers } = write;
+  const change = { object: toStored(entry, complete, stored), ...reserved, keepsManagers };
+  if (unallocated === undefined) return change;
+  const reallocate = async (): Promise<Change> => {
+    const wanted = clone(unallocated);
+    const keys = await allocator?.reserve(wanted, current);
+    return { object: toStored(entry, wanted, stored), ...keys, keepsManagers };
+  };
+  return { ...change, reallocate };
 }
 
 /** Adds the defaults and managedFields. */

@@ -1,6 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import t from 'tap';
 import { readReview } from './admission-review.ts';
+import type { Service } from '../../../api/types/core-v1.ts';
 import { sleep } from '../../../base/clock.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
 import { install, patch, configMapCreator, removeAll, setUp, until } from '../testing/webhook-server.ts';
@@ -374,6 +375,19 @@ void t.test('the object that a webhook receives', async (t) => {
     t.strictSame(created.validating?.['spec'], created.json['spec']);
     const updated = await send('PUT', `${path}/s`, service('NodePort'));
     t.strictSame(updated.validating?.['spec'], updated.json['spec']);
+  });
+
+  await t.test('Services that compete for node ports are admitted once each', async (t) => {
+    const path = '/api/v1/namespaces/default/services';
+    const ports = Array.from({ length: 40 }, (_, i) => ({ name: `p${i}`, port: 80 + i }));
+    const names = ['a', 'b', 'c', 'd'];
+    await Promise.all(names.map((name) => send('POST', path, { metadata: { name }, spec: { ports } })));
+    const before = hooks.seen.length;
+    const spec = { type: 'NodePort', ports };
+    const all = await Promise.all(names.map((name) => send('PUT', `${path}/${name}`, { metadata: { name }, spec })));
+    const nodePorts = all.flatMap(({ json }) => (json as Service).spec?.ports?.map(({ nodePort }) => nodePort));
+    t.equal(new Set(nodePorts).size, names.length * ports.length);
+    t.equal(hooks.seen.length - before, 2 * names.length);
   });
 
   await t.test('a Scale has the metadata and status of its parent when it is validated', async (t) => {
