@@ -67,6 +67,14 @@ void t.test('a first list that is throttled is tried again', (t) =>
   ),
 );
 
+void t.test('refused pods are tried again without the other kinds, which follow once pods are allowed', async (t) => {
+  const kinds = t.captureFn(async () => [{ ...kind, isNamespaced: false }]);
+  const refusal = new ApiError(403, 'Forbidden', 'no');
+  await play(t, [refusal, refusal, [pod('a', 1)]], [], 'a', kinds);
+  t.equal(kinds.calls.length, 1);
+  await eventually('discovery has run again', () => kinds.calls.length > 1);
+});
+
 void t.test('a list of CRDs after an expired watch makes the feed look for new kinds', async (t) => {
   const kinds = t.captureFn(async () => [{ ...kind, id: 'customresourcedefinitions.apiextensions.k8s.io' }]);
   await play(t, [[], [pod('a', 9)]], [new ApiError(410, 'Expired', 'too old')], 'a', kinds);

@@ -148,6 +148,7 @@ export class RecordFeed implements FeedState {
   readonly #refused = new Map<string, string>();
   #isReady = false;
   #hasPast = false;
+  #cancelPodsRetry = (): void => {};
 
   /** `pause` is awaited between batches of objects, so that a long list does not block other work. */
   constructor(api: ApiAccess, record: ClusterRecord, namespace: string, pause: () => Promise<void>) {
@@ -177,6 +178,7 @@ export class RecordFeed implements FeedState {
   async run(signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', () => {
       for (const controller of this.#running.values()) controller.abort();
+      this.#cancelPodsRetry();
       this.#definitionsChanged.ring();
     });
     await this.#pause();
@@ -229,14 +231,25 @@ export class RecordFeed implements FeedState {
           const isLasting =
             error instanceof ApiError && error.code >= 400 && error.code < 500 && ![401, 429].includes(error.code);
           if (isLasting) this.#refused.set(kind.id, messageOf(error));
-          // the page can check nothing without pods, so retry them soon in any case
-          if (!isLasting || kind.id === 'pods') systemClock.after(retryMs, () => this.#definitionsChanged.ring());
+          else systemClock.after(retryMs, () => this.#definitionsChanged.ring());
+          if (isLasting && kind.id === 'pods' && !controller.signal.aborted) this.#retryPods(kind);
         })
         .finally(() => {
           this.#running.delete(kind.id);
           resolve();
         });
     });
+  }
+
+  /** The page can check nothing without pods, so retry their list soon. If it works, retry the other kinds too. */
+  #retryPods(kind: KindInfo): void {
+    this.#cancelPodsRetry();
+    if (this.#feeds.get(kind.id)?.isListed) return; // only the watch is refused
+    const retry = async (): Promise<void> => {
+      await this.#follow(kind);
+      if (this.podsRefusal === undefined) this.#definitionsChanged.ring();
+    };
+    this.#cancelPodsRetry = systemClock.after(retryMs, () => void retry());
   }
 
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
