@@ -27,6 +27,8 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   const subscription = useRef<Subscription<T>>(undefined);
   const attempts = useSignal(0);
   const sent = useRef('');
+  /** when the current subscription got its first value */
+  const shownAtMs = useRef<number>(undefined);
   const text = JSON.stringify(input);
   useEffect(() => {
     value.value = undefined;
@@ -34,10 +36,12 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   }, [topic, id]);
   useEffect(() => {
     sent.current = text;
+    shownAtMs.current = undefined;
     subscription.current = subscribe(
       topic,
       input,
       (next) => {
+        shownAtMs.current ??= performance.now();
         value.value = next;
         failure.value = undefined;
       },
@@ -48,6 +52,8 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   useSignalEffect(() => {
     const code = failure.value?.code;
     if (code === undefined || lastingCodes.has(code) || !isLive.value) return undefined;
+    // If the user may list but not watch, a refusal follows the first value at once. Each retry would flicker.
+    if (code === 403 && performance.now() - (shownAtMs.current ?? -Infinity) < retryMs) return undefined;
     const timer = setTimeout(() => attempts.value++, retryMs);
     return () => clearTimeout(timer);
   });

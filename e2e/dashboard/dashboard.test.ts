@@ -96,6 +96,24 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await page.getByText(/cannot be checked|may only see/).waitFor({ state: 'detached' });
   });
 
+  await t.test('a list does not flicker if the user may list its kind, but not watch it', async (t) => {
+    const rbac = '/apis/rbac.authorization.k8s.io/v1';
+    const metadata = { name: 'bob' };
+    const rules = [{ apiGroups: [''], resources: ['pods'], verbs: ['list'] }];
+    await client.request('POST', `${rbac}/clusterroles`, { metadata, rules });
+    await client.request('POST', `${rbac}/clusterrolebindings`, {
+      metadata,
+      roleRef: { kind: 'ClusterRole', name: 'bob' },
+      subjects: [{ kind: 'User', name: 'bob' }],
+    });
+    const limited = await openDashboard(t, await server.kubeconfig('CN=bob'));
+    const { page } = await openPage(browser, limited.newLink());
+    await page.evaluate("location.hash = '#/list/pods?in=shop'");
+    const notice = await page.getByText('pods cannot be shown').elementHandle();
+    await page.waitForTimeout(3000);
+    t.ok(await notice?.isVisible());
+  });
+
   await t.test('the dashboard refuses other sites, other host names and links that were used before', async (t) => {
     const other = createServer((_request, response) => response.setHeader('content-type', 'text/html').end('<p>other'));
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
