@@ -106,7 +106,7 @@ async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: 
   // Create the document before setting cache-control, or clients would also cache an error or a timeout for a year.
   const body = asked === null ? undefined : await cache.get('v3', hash, resources, path);
   if (asked !== null) ctx.reply.header('cache-control', `public, max-age=${yearSeconds}, immutable`);
-  await sendTagged(ctx, hash, json, () => body ?? cache.get('v3', hash, resources, path));
+  await sendTagged(ctx, hash, json, async () => body ?? cache.get('v3', hash, resources, path));
 }
 
 /** The media types under which clients request the protobuf format. */

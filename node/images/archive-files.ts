@@ -161,7 +161,11 @@ async function openPath(path: string, workFolder: string): Promise<ArchiveFiles>
   const file = await open(path).catch((error: Error) => {
     throw new ImageError('invalid', `cannot read the archive: ${error.message}`, { cause: error });
   });
-  return unpacked(path, file.createReadStream(), workFolder).finally(() => file.close());
+  try {
+    return await unpacked(path, file.createReadStream(), workFolder);
+  } finally {
+    await file.close();
+  }
 }
 
 async function unpacked(path: string, source: Readable, workFolder: string): Promise<ArchiveFiles> {
