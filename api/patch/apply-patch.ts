@@ -69,7 +69,8 @@ export function applyPatch(
   return { object, warnings: fieldWarnings(errors, validation, (why) => invalidPatch(value, why)) };
 }
 
-function patched(kind: PatchKind, current: JsonObject, patch: unknown, gvk: GroupVersionKind): unknown {
+/** Applies the patch without decoding its result. */
+export function patched(kind: PatchKind, current: JsonObject, patch: unknown, gvk: GroupVersionKind): unknown {
   if (kind === 'json') return applyJsonPatch(current, patch);
   if (kind === 'merge') {
     if (patch === null || typeof patch !== 'object' || Array.isArray(patch)) throw newBadRequest('Invalid JSON Patch');

@@ -35,7 +35,7 @@ export type Intercept = (method: string, path: string) => FakeStatus | undefined
 
 /**
  * A small API server for tests of clients and controllers: list (paged), watch (resumable, 410 after `compact`),
- * create, update with optimistic concurrency, patch (merge semantics for all types), delete with finalizers and
+ * create, update with optimistic concurrency, merge and strategic merge patches, delete with finalizers and
  * propagation, discovery. Plain HTTP, in memory, no validation.
  */
 export class FakeApiServer {
@@ -147,7 +147,8 @@ export class FakeApiServer {
     if (method === 'POST') return subresource === '' ? this.#create(request) : this.#bind(request);
     if (method === 'PUT') return this.store.update(ref, namespace, name, body as KubeObject, subresource);
     if (Array.isArray(body)) throw new FakeStatus(415, 'UnsupportedMediaType', 'JSON patches are not supported');
-    if (method === 'PATCH') return this.store.patch(ref, namespace, name, body, subresource);
+    const kind = request.contentType.includes('strategic') ? 'strategic' : 'merge';
+    if (method === 'PATCH') return this.store.patch(ref, namespace, name, body, subresource, kind);
     if (name !== '') return this.store.delete(ref, namespace, name, body as Record<string, never> | undefined);
     for (const item of this.store.list(ref, namespace).filter(selectorOf(request.query))) {
       this.store.delete(ref, item.metadata?.namespace ?? '', item.metadata?.name ?? '', undefined);

@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import type { JsonObject } from '../../api/codec/body.ts';
+import { patched } from '../../api/patch/apply-patch.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import type { KubeObject, ResourceRef } from '../types.ts';
 import { apiVersionOf } from '../resources.ts';
@@ -90,11 +92,18 @@ export class FakeStore {
     });
   }
 
-  patch(ref: ResourceRef, namespace: string, name: string, patch: unknown, _subresource: string): KubeObject {
+  patch(
+    ref: ResourceRef,
+    namespace: string,
+    name: string,
+    patch: unknown,
+    _subresource: string,
+    kind: 'merge' | 'strategic' = 'merge',
+  ): KubeObject {
     const current = this.get(ref, namespace, name);
     const uid = (patch as KubeObject).metadata?.uid;
     if (uid !== undefined && uid !== current.metadata?.uid) throw new FakeStatus(409, 'Conflict', 'uid mismatch');
-    return this.#replace(ref, namespace, name, current, mergePatch(current, patch) as KubeObject);
+    return this.#replace(ref, namespace, name, current, patched(kind, current as JsonObject, patch, ref) as KubeObject);
   }
 
   delete(ref: ResourceRef, namespace: string, name: string, body: DeleteBody | undefined): KubeObject {
@@ -164,21 +173,4 @@ export class FakeStore {
     this.#objects.set(ref, objects);
     return objects;
   }
-}
-
-const deletion = '$deleteFromPrimitiveList/';
-
-/** Applies a JSON merge patch (RFC 7386). Also supports `$deleteFromPrimitiveList` from strategic merge patches. */
-function mergePatch(target: unknown, patch: unknown): unknown {
-  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
-  const result: Record<string, unknown> = typeof target === 'object' && target !== null ? { ...target } : {};
-  for (const [key, value] of Object.entries(patch)) {
-    const list = key.startsWith(deletion) ? result[key.slice(deletion.length)] : undefined;
-    if (key.startsWith(deletion)) {
-      if (Array.isArray(list))
-        result[key.slice(deletion.length)] = list.filter((v) => !(value as unknown[]).includes(v));
-    } else if (value === null) delete result[key];
-    else result[key] = mergePatch(result[key], value);
-  }
-  return result;
 }

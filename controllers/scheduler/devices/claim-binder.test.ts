@@ -46,12 +46,8 @@ void t.test('a claim records the devices allocated to a pod, and is unreserved i
   create('gone');
   await eventually('the binding fails', () => onFailure.length > 0);
   t.strictSame(onFailure[0], 'gone', 'the claim is reserved before the binding');
-  const uid = get('gone').metadata?.uid;
-  const released = [{ $patch: 'delete', uid }];
-  await eventually('the claim is free', () => isDeepStrictEqual(claimNow().status?.reservedFor, released));
+  await eventually('the claim is free', () => isDeepStrictEqual(claimNow().status?.reservedFor, []));
   store.delete(pods, 'default', 'gone', undefined);
-  // the fake server stores `$patch: delete` literally, so remove the reservation as a real server would
-  store.patch(resourceClaims, 'default', 'gpu', { status: { reservedFor: [] } }, 'status');
   create('a');
   await eventually('the pod is bound', () => isBound('a'));
   t.equal(get('a').spec?.nodeName, 'n2');
