@@ -1,5 +1,4 @@
 import { machineTimeMs } from '../../base/clock.ts';
-import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newNotFound } from '../../api/meta/status.ts';
 import { loadWarnings } from '../../api/warnings/simulation-warnings.ts';
@@ -12,6 +11,7 @@ import { guardManagedFields, isUnchanged, manageConvertedFields } from './field-
 import { checkLarge, completeLarge, isLargeChange, preparedLarge } from './large-steps.ts';
 import {
   bumpGeneration,
+  copyForAllocator,
   fillDefaults,
   normalized,
   prepareChange,
@@ -103,7 +103,8 @@ async function nextVersion(
   const complete = checked?.object ?? (await checkOnMainThread(write, object, before));
   const allocator = entry.allocator && services.allocators[entry.allocator];
   const removes = isGone(entry, complete);
-  const unallocated = allocator !== undefined && subresource === '' && !removes ? clone(complete) : undefined;
+  const unallocated =
+    allocator !== undefined && subresource === '' && !removes ? copyForAllocator(complete) : undefined;
   const reserved = unallocated && (await allocator?.reserve(complete, current));
   await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
@@ -117,7 +118,7 @@ async function nextVersion(
   const change = { object: toStored(entry, complete, stored), ...reserved, keepsManagers };
   if (unallocated === undefined) return change;
   const reallocate = async (): Promise<Change> => {
-    const wanted = clone(unallocated);
+    const wanted = copyForAllocator(unallocated);
     const keys = await allocator?.reserve(wanted, current);
     return { object: toStored(entry, wanted, stored), ...keys, keepsManagers };
   };

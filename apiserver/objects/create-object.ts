@@ -9,6 +9,7 @@ import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { guardManagedFields, manageConvertedFields } from './field-management.ts';
 import { checkLarge, isLarge } from './large-steps.ts';
 import {
+  copyForAllocator,
   fillDefaults,
   generatedName,
   normalized,
@@ -99,8 +100,7 @@ async function store(
   const key = keyOf(entry, storage.prefix, namespace, object.metadata?.name ?? '');
   for (let attempt = 1; ; attempt++) {
     const allocator = entry.allocator && services.allocators[entry.allocator];
-    // each try gets a fresh spec, because the allocator fills in addresses and ports
-    const wanted = allocator === undefined ? object : { ...object, spec: clone(object['spec']) };
+    const wanted = allocator === undefined ? object : copyForAllocator(object);
     const reserved = await allocator?.reserve(wanted, undefined);
     if (attempt === 1) await admit(wanted);
     const stored = toStored(entry, wanted);

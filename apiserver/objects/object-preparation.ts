@@ -8,6 +8,7 @@ import { isObject } from '../../base/json-object.ts';
 import { deepEqual, specEqual } from '../../api/meta/deep-equal.ts';
 import { dropStopSignals } from '../../api/pods/stop-signals.ts';
 import type { Features } from '../../api/schema/features.ts';
+import type { ServiceSpec } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { newBadRequest, newConflict } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -61,6 +62,12 @@ export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: Writ
   else object.metadata.generation = 1;
   entry.prepareForCreate?.(object, asked);
   dropDisabled(entry, object, undefined, asked);
+}
+
+/** Each try to allocate needs its own spec, because the allocator fills in addresses and ports. */
+export function copyForAllocator(object: KubeObject): KubeObject {
+  const spec = object['spec'] as ServiceSpec | undefined;
+  return { ...object, spec: { ...spec, ...(spec?.ports && { ports: spec.ports.map((port) => ({ ...port })) }) } };
 }
 
 const subresourceFields: Readonly<Record<string, string>> = {
