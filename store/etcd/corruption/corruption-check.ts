@@ -1,6 +1,7 @@
 import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
+import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 import { compare, type Verdict } from './verdict.ts';
 import type { CorruptionCheckTimes } from '../options/member-options.ts';
@@ -86,7 +87,7 @@ export class CorruptionCheck {
   async check(): Promise<Verdict> {
     const { machine, log } = this.#context;
     for (let attempt = 1; ; attempt++) {
-      await machine.waitForCleanup();
+      await waitForCleanup(this.#context);
       const { own, verdict } = await compare(
         this.#context.node.id,
         () => machine.state,

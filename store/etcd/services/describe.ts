@@ -7,6 +7,7 @@ import { membersOf } from './cluster-service.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { statusErrors } from './maintenance-service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
+import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
 
 export interface LeaderChangeDescription {
   readonly reason: string;
@@ -140,6 +141,6 @@ export const describeMethods = (context: MemberContext): Method[] => [
     kind: 'unary',
     request: emptyCodec,
     response: jsonCodec,
-    handle: () => context.machine.waitForCleanup(hashWaitMs).then(() => describe(context)),
+    handle: () => waitForCleanup(context, hashWaitMs).then(() => describe(context)),
   },
 ];

@@ -18,6 +18,7 @@ import { ensureSpace, putBytes } from './quota.ts';
 import { checkDelete, checkPut, checkRange, checkTxn } from './request-check.ts';
 import { streaming, unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';
+import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
 
 const serializable = (ops: readonly RequestOp[]): boolean => ops.every((op) => op.requestRange?.serializable);
 
@@ -58,7 +59,7 @@ async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Pro
 
 async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  if (request.physical) await context.machine.waitForCleanup();
+  if (request.physical) await waitForCleanup(context);
   return result;
 }
 

@@ -15,6 +15,7 @@ import { etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import { unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';
+import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
 
 export function statusErrors(context: MemberContext): string[] {
@@ -53,7 +54,7 @@ async function alarm(context: MemberContext, request: AlarmRequest, call: Caller
 }
 
 async function hashKv(context: MemberContext, request: HashKVRequest): Promise<object> {
-  await context.machine.waitForCleanup();
+  await waitForCleanup(context);
   const { hash, revision, compactRevision } = context.machine.state.mvcc.hash(request.revision);
   return { hash, compactRevision, hashRevision: revision };
 }
@@ -79,7 +80,7 @@ export const maintenanceMethods = (context: MemberContext): Method[] => [
     withHeader(context, await hashKv(context, { revision: 0 })),
   ),
   unary(context, '/etcdserverpb.Maintenance/Defragment', async () => {
-    await context.machine.waitForCleanup();
+    await waitForCleanup(context);
     if (!context.machine.stopped) await context.machine.compactBackend();
     return {};
   }),

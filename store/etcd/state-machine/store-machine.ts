@@ -1,5 +1,5 @@
 import { assert } from '../../../base/assert.ts';
-import { type Clock, sleep } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ConfChange, SnapshotMeta } from '../../../raft/core/types.ts';
@@ -46,7 +46,6 @@ export interface StoreMachineOptions extends Pick<EtcdMemberOptions, 'maxLearner
 
 /** the number of changes that a compaction cleans up in one step */
 const compactStepChanges = 2000;
-const compactPollMs = 5;
 
 /** The store as Raft's state machine. It changes memory first and then writes to the backend. */
 export class StoreMachine implements StateMachine {
@@ -281,15 +280,6 @@ export class StoreMachine implements StateMachine {
     this.#state = state;
     this.#sessionsChanged.clear();
     this.#log.info({ index: meta.index, revision: state.mvcc.revision }, 'restored the store from a snapshot');
-  }
-
-  /** Waits until the clean-up after a compaction is complete, the time is up, or the machine stops. */
-  async waitForCleanup(timeoutMs = Infinity): Promise<void> {
-    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
-    // read the state again each time, because a snapshot may replace it
-    while (this.#state.mvcc.compactPending && !this.#stopped && this.#clock.monotonicMs() < deadlineMs) {
-      await sleep(compactPollMs, this.#clock);
-    }
   }
 
   /** Compacts the backend's files without blocking other work. Resolves when the space is freed. */
