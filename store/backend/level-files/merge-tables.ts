@@ -59,7 +59,7 @@ class Merge {
       bytes += key.length + value.length;
       if (compareKeys(this.#previous, key) !== 0 && !isDeletion) visit(key, value);
       if (this.#previous.length !== key.length) this.#previous = new Uint8Array(key.length);
-      for (let i = 0; i < key.length; i++) this.#previous[i] = key[i]!;
+      this.#previous.set(key);
       if (!run.advance()) runs.shift();
       else if (runs.length > 1 && compareRuns(run, runs[1]!) > 0) runs.sort(compareRuns);
     }
