@@ -2,7 +2,7 @@ import { computed, signal } from '@preact/signals';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import type { Failure } from '../model/messages.ts';
 import { ask, welcome } from './live.ts';
-import { changeQuery, namespace } from './route.ts';
+import { changeQuery, readRoute } from './route.ts';
 
 /** The sections of the navigation, with the most used kinds first. All other kinds are listed after these. */
 export const groups: readonly { readonly title: string; readonly kinds: Readonly<Record<string, string>> }[] = [
@@ -71,7 +71,7 @@ function onlyOwnNamespace({ code }: Failure): void {
   if (code !== 403 || namespaces.value.length > 0) return;
   const own = welcome.value?.namespace ?? 'default';
   namespaces.value = [own];
-  if (namespace.value === '') changeQuery({ in: own });
+  if (!readRoute().query['in']) changeQuery({ in: own });
 }
 
 /** Reloads the kinds and namespaces, because the cluster may have new ones. */

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
 import type { Failure, FromPage, FromProxy, InputOf, TopicName, ValueOf, Welcome } from '../model/messages.ts';
-import { parseRoute, route } from './route.ts';
+import { readRoute } from './route.ts';
 import { keepForReload, keyOfOtherTab, keyFromReload, shareKey } from './tab-key.ts';
 
 export type ConnectionState = 'connecting' | 'open' | 'lost' | 'ended' | 'refused';
@@ -85,7 +85,7 @@ export async function begin(): Promise<void> {
   const secret = location.hash.slice(1);
   if (secret.startsWith(linkPrefix)) {
     history.replaceState(null, '', '#/');
-    route.value = parseRoute('#/');
+    readRoute();
     connect(secret);
   } else {
     key = keyFromReload() ?? (await keyOfOtherTab()) ?? '';

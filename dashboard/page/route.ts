@@ -8,14 +8,16 @@ export interface Route {
   readonly query: Readonly<Record<string, string>>;
 }
 
-export function parseRoute(hash: string): Route {
+function parseRoute(hash: string): Route {
   const [path = '', query = ''] = hash.replace(/^#\/?/, '').split('?');
   const [view = '', ...parts] = path.split('/').map(decodeURIComponent);
   return { view, parts, query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
 export const route = signal<Route>(parseRoute(location.hash));
-addEventListener('hashchange', () => (route.value = parseRoute(location.hash)));
+/** Updates `route` from the address. `hashchange` fires after a delay, during which `route` is out of date. */
+export const readRoute = (): Route => (route.value = parseRoute(location.hash));
+addEventListener('hashchange', readRoute);
 
 export const namespace = computed(() => route.value.query['in'] ?? '');
 /** The point in time that the page shows, in RFC 3339; '' means now. */
@@ -33,10 +35,9 @@ export function href(parts: readonly string[], query: Readonly<Record<string, st
 
 /** Changes the given query parameters without adding an entry to the browser's history. */
 export function changeQuery(query: Readonly<Record<string, string>>): void {
-  const { view, parts, query: old } = route.value;
-  const next = href(view === '' ? [] : [view, ...parts], { ...old, ...query });
-  history.replaceState(null, '', next);
-  route.value = parseRoute(next);
+  const { view, parts, query: old } = readRoute();
+  history.replaceState(null, '', href(view === '' ? [] : [view, ...parts], { ...old, ...query }));
+  readRoute();
 }
 
 export const go = (address: string): void => void (location.hash = address.slice(1));

@@ -107,11 +107,23 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
       subjects: [{ kind: 'User', name: 'bob' }],
     });
     const limited = await openDashboard(t, await server.kubeconfig('CN=bob'));
-    const { page } = await openPage(browser, limited.newLink());
-    await page.evaluate("location.hash = '#/list/pods?in=shop'");
+    const { page } = await openPage(browser, 'about:blank');
+    // Navigates just before the page falls back to the user's own namespace, which must not undo the navigation.
+    await page.addInitScript(`WebSocket = class extends WebSocket {
+      constructor(...args) {
+        super(...args);
+        this.addEventListener('message', ({ data }) => {
+          if (window.hasLeft || !/^namespaces is forbidden/.test(JSON.parse(data).error?.message)) return;
+          window.hasLeft = true;
+          location.hash = '#/list/pods?in=shop';
+        });
+      }
+    }`);
+    await page.goto(limited.newLink());
     const notice = await page.getByText('pods cannot be shown').elementHandle();
     await page.waitForTimeout(3000);
     t.ok(await notice?.isVisible());
+    t.match(page.url(), /in=shop$/);
   });
 
   await t.test('the dashboard refuses other sites, other host names and links that were used before', async (t) => {
