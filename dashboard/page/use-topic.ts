@@ -27,8 +27,8 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   const subscription = useRef<Subscription<T>>(undefined);
   const attempts = useSignal(0);
   const sent = useRef('');
-  /** when the current subscription got its first value */
-  const shownAtMs = useRef<number>(undefined);
+  /** whether the current subscription has received a value */
+  const hasValue = useRef(false);
   const text = JSON.stringify(input);
   useEffect(() => {
     value.value = undefined;
@@ -36,12 +36,12 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   }, [topic, id]);
   useEffect(() => {
     sent.current = text;
-    shownAtMs.current = undefined;
+    hasValue.current = false;
     subscription.current = subscribe(
       topic,
       input,
       (next) => {
-        shownAtMs.current ??= performance.now();
+        hasValue.current = true;
         value.value = next;
         failure.value = undefined;
       },
@@ -53,7 +53,7 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
     const code = failure.value?.code;
     if (code === undefined || lastingCodes.has(code) || !isLive.value) return undefined;
     // If the user may list but not watch, a refusal follows the first value at once. Each retry would flicker.
-    if (code === 403 && performance.now() - (shownAtMs.current ?? -Infinity) < retryMs) return undefined;
+    if (code === 403 && hasValue.current) return undefined;
     const timer = setTimeout(() => attempts.value++, retryMs);
     return () => clearTimeout(timer);
   });
