@@ -28,6 +28,7 @@ void t.test('environmentProxy chooses the variable by the scheme, the upper-case
   t.equal(environmentProxy(secure, { HTTPS_PROXY: proxy, https_proxy: 'other:1' }), proxy);
   t.equal(environmentProxy(secure, { HTTPS_PROXY: '', https_proxy: 'proxy.test:3128' }), proxy);
   t.equal(environmentProxy(secure, { HTTPS_PROXY: 'socks5h://p:1' }), 'socks5://p:1');
+  t.equal(environmentProxy(secure, { HTTPS_PROXY: 'me:5%x%40@p:1' }), 'http://me:5%25x%40@p:1');
   t.equal(environmentProxy(secure, { HTTP_PROXY: proxy }), undefined);
   t.equal(environmentProxy(secure, { HTTPS_PROXY: proxy, no_proxy: 'api.test' }), undefined);
   t.equal(environmentProxy(new URL('http://api.test'), { http_proxy: proxy }), proxy);

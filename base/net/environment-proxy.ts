@@ -25,9 +25,14 @@ function isExempt(host: string, port: string, entry: string): boolean {
   return domain.startsWith('.') ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
-/** The scheme defaults to http, as in Go. `socks5h` becomes `socks5`, because we always let the proxy resolve names. */
-export const proxyUrlOf = (text: string): string =>
-  text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
+/**
+ * The scheme defaults to http, as in Go. `socks5h` becomes `socks5`, because we always let the proxy resolve names.
+ * A `%` in the password that starts no escape stands for itself.
+ */
+export function proxyUrlOf(text: string): string {
+  const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
+  return url.replace(/%(?![\da-f]{2})/gi, '%25');
+}
 
 /**
  * Returns the URL of the proxy for `target`, or undefined for a direct connection. It reads `HTTPS_PROXY`, `HTTP_PROXY`

@@ -54,7 +54,7 @@ const coversLoopback = /^(\*|127\.0\.0\.1(\/32)?|127\.0\.0\.0\/8|127\.\*|\.?loca
 export function checkProxy(environment: NodeJS.ProcessEnv = process.env): Finding {
   const set = Object.keys(environment).filter((name) => proxyNames.includes(name.toLowerCase()) && environment[name]);
   if (set.length === 0) return ok('proxy', 'no proxy variables');
-  const excluded = environment['NO_PROXY'] ?? environment['no_proxy'] ?? '';
+  const excluded = environment['NO_PROXY'] || environment['no_proxy'] || '';
   const names = excluded.split(',').map((name) => name.trim());
   if (names.some((name) => coversLoopback.test(name) && !name.includes('localhost'))) {
     return ok('proxy', `${set.join(', ')} is set, but not used for 127.0.0.1`);

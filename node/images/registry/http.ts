@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { trustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { ImageError } from '../image-error.ts';
 import { trustedAuthorities } from './authorities.ts';
-import { proxyFor } from './proxy-settings.ts';
+import { noProxyOf, proxyFor } from './proxy-settings.ts';
 import { isLoopback } from './settings.ts';
 import type { Endpoint } from './settings.ts';
 
@@ -69,7 +69,7 @@ export class Http {
       this.#agents.get(proxy) ??
       (proxy === undefined
         ? new Agent({ connect })
-        : new EnvHttpProxyAgent({ ...options, httpProxy: proxy, httpsProxy: '' }));
+        : new EnvHttpProxyAgent({ ...options, httpProxy: proxy, httpsProxy: '', noProxy: noProxyOf() }));
     this.#agents.set(proxy, agent);
     return agent;
   }

@@ -11,11 +11,12 @@ function isExempt(host: string, noProxy: string): boolean {
   return (noProxy.match(/\d+\.\d+\.\d+\.\d+\/\d+/g) ?? []).some((range) => isInRange(host, range));
 }
 
+export const noProxyOf = (environment = process.env): string =>
+  environment['no_proxy'] || environment['NO_PROXY'] || '';
+
 /** Returns the environment's proxy URL for `target`, if any. As in Go, its scheme defaults to http. */
 export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
-  if (isLoopback(target) || isExempt(target.hostname, environment['no_proxy'] ?? environment['NO_PROXY'] ?? '')) {
-    return undefined;
-  }
+  if (isLoopback(target) || isExempt(target.hostname, noProxyOf(environment))) return undefined;
   const names = [...(target.protocol === 'https:' ? ['https_proxy', 'HTTPS_PROXY'] : []), 'http_proxy', 'HTTP_PROXY'];
   const name = names.find((each) => environment[each]?.trim());
   if (name === undefined) return undefined;
