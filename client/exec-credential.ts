@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { decodeShape, type Decoded } from '../base/json-shape.ts';
@@ -7,6 +6,7 @@ import { machineTimeMs, startTimer, systemClock } from '../base/clock.ts';
 import type { Clock } from '../base/clock.ts';
 import { readAtMost } from '../base/http/read-at-most.ts';
 import { messageOf } from '../base/message-of.ts';
+import { spawn } from '../base/system/spawn.ts';
 
 /** `users[].user.exec` of a kubeconfig: a program that prints the user's credentials, such as `aws eks get-token`. */
 export interface ExecSpec {

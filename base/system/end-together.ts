@@ -1,6 +1,5 @@
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import type { Writable } from 'node:stream';
+import { spawn } from './spawn.ts';
 import { endSignals } from './end-signals.ts';
 
 /** The time that a command has for its own clean-up after a signal. */
@@ -48,13 +47,12 @@ export function killDescendantsOnExit(exitCode: number): Guard {
   guard.on('error', ({ message }) => {
     process.stderr.write(`kuorum: if this command is killed, its processes will keep running: ${message}\n`);
   });
-  const stdin = guard.stdin as Writable | undefined; // undefined if no file descriptor was free
-  stdin?.on('error', () => {}); // a write fails if the guard was killed; ignore that
+  guard.stdin.on('error', () => {}); // a write fails if the guard was killed; ignore that
   process.env[variable] = '1';
   const giveUp = (): never => {
     process.stderr.write(`kuorum: the clean-up is still running ${cleanUpMs / 1000} s after the signal; giving up\n`);
     return process.exit(exitCode);
   };
   for (const name of endSignals) process.once(name, () => setTimeout(giveUp, cleanUpMs).unref());
-  return { variable, release: () => void stdin?.write('\n') };
+  return { variable, release: () => void guard.stdin.write('\n') };
 }

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn } from './spawn.ts';
 import { systemClock } from '../clock.ts';
 
 /** A parent such as npx gets the group's signal too, and passes it on. A repeat within this time is that copy. */

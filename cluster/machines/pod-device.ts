@@ -1,8 +1,9 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:dgram';
 import { readlinkSync } from 'node:fs';
 import { searchPath } from '../../base/system/programs.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { linkedMtu } from '../state/config/machine-table.ts';
 
 const device = 'kuorum-link';

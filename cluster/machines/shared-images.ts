@@ -2,7 +2,6 @@
  * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once,
  * or when they next connect. For each image name, the last load wins.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
@@ -13,6 +12,7 @@ import { systemClock } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { linkFileOf, otherMachines, readLinkFile } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { namesIn } from '../state/folders/folder-content.ts';

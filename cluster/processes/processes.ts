@@ -1,6 +1,5 @@
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
-import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -19,6 +18,7 @@ import { childrenOf, hasProc, processStartOf, processStateOf } from '../../base/
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
 /**

@@ -1,7 +1,8 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { spawn } from '../../base/system/spawn.ts';
 import { asDecompressionError, decompressed } from './decompress.ts';
 import { ImageError } from './image-error.ts';
 import { LayerEntries } from './layer-entries.ts';

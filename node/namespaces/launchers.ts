@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
   closeSync,
@@ -16,6 +15,7 @@ import { enterAgentsCgroup } from '../../base/system/cgroup-mounts.ts';
 import { sleep } from '../../base/clock.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
 import { ociRuntimePaths } from '../../base/system/programs.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { nodesContainer } from './cgroup-scripts.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import type { MachineEntry } from './container-of-machine.ts';

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
 import { FlowTable } from '../../base/net/flow-table.ts';
@@ -6,6 +5,7 @@ import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { searchPath } from '../../base/system/programs.ts';
 import { systemRandom } from '../../base/random.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';

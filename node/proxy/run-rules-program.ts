@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { searchPath } from '../../base/system/programs.ts';
+import { spawn } from '../../base/system/spawn.ts';
 
 const errorBytesMax = 500;
 
@@ -8,7 +8,6 @@ export function runRulesProgram(program: string, args: readonly string[], input 
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...process.env, PATH: searchPath() } });
     child.on('error', (error) => reject(new Error(`cannot run ${name}: ${error.message}`, { cause: error })));
-    if (child.pid === undefined) return; // 'error' follows. After EMFILE, the child has no streams
     const output: Buffer[] = [];
     const errors: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => output.push(chunk));

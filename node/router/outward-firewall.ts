@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import { isInstalled, nftFromInput, searchPath } from '../../base/system/programs.ts';
+import { spawn } from '../../base/system/spawn.ts';
 import { iptablesRules, nftRules, routesToListener } from './outward-encoding.ts';
 
 interface Ended {

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
+import { spawn } from '../../base/system/spawn.ts';
 
 export interface ProgramOptions {
   readonly cwd?: string;
@@ -67,12 +67,12 @@ class ProgramStarter {
       text = answers.pop() ?? '';
       for (const answer of answers) this.#answer(answer);
     });
-    const end = (): void => {
+    const end = (error: Error): void => {
       if (this.#shell === shell) this.#shell = undefined;
-      for (const { reject } of this.#waiting.values()) reject(new Error('the shell that starts programs has ended'));
+      for (const { reject } of this.#waiting.values()) reject(error);
       this.#waiting.clear();
     };
-    shell.once('error', end).once('exit', end);
+    shell.once('error', end).once('exit', () => end(new Error('the shell that starts programs has ended')));
     shell.stdin.on('error', () => {});
     this.#shell = shell;
     return shell;
@@ -89,7 +89,7 @@ class ProgramStarter {
   /** The shell keeps this process alive only while a program runs. */
   #hold(): void {
     const shell = this.#shell;
-    if (shell === undefined) return;
+    if (shell?.pid === undefined) return;
     const parts = [shell, shell.stdout, shell.stdin] as unknown as { ref(): void; unref(): void }[];
     for (const part of parts) {
       if (this.#waiting.size > 0) part.ref();

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
 

@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -7,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { messageOf } from '../../../base/message-of.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import type { PullAuth } from './settings.ts';
 
 /** The credentials in Docker's configuration. Podman uses the same format. */

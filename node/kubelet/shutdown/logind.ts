@@ -1,8 +1,8 @@
 /** Holds an inhibitor lock: after systemd-logind announces a shutdown, it waits until the lock is released. */
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Log } from '../../../base/log.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import type { NodeShutdown } from './node-shutdown.ts';
 
 export interface ShutdownWatch {

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolder } from '../../../base/files/make-folder.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 
 /** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
 const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
@@ -54,7 +54,7 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
   let problem = '';
   holder.stdout.on('data', (text: Buffer) => (device += text.toString()));
   holder.stderr.on('data', (text: Buffer) => (problem += text.toString()));
-  await once(holder.stdout, 'close');
+  await Promise.all([once(holder, 'spawn'), once(holder.stdout, 'close')]);
   if (!device.endsWith('\n')) throw new Error(`cannot create a loop device for ${file}: ${problem.trim()}`);
   holder.unref();
   await makeFolder(folder);

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../new-id.ts';
 import { killIfThere } from './container-processes.ts';

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
@@ -6,6 +5,7 @@ import { createConnection } from 'node:net';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { socketPathFor } from '../../../base/net/socket-path.ts';
+import { spawn } from '../../../base/system/spawn.ts';
 import { newId } from '../new-id.ts';
 
 /**
