@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { setLogAside } from '../set-log-aside.ts';
@@ -54,5 +55,30 @@ void t.test("a container's last output is read even without a line break, once t
   };
   t.strictSame(readAfter(1000), [[], 0]);
   t.strictSame(readAfter(60_000), [['{"ok":true}'], text.length]);
+  t.end();
+});
+
+void t.test('a reader that lags behind the rotation continues at the right line', (t) => {
+  const folder = t.testdir();
+  const path = join(folder, '0.log');
+  const first = `${path}.20260102-030401`;
+  const second = `${path}.20260102-030402`;
+  const third = `${path}.20260102-030500`;
+  const readMs = Date.parse('2026-01-02T03:04:30Z');
+  writeFileSync(second, 'b1\nb2\n');
+  const position = { ...readNextChunk({ path, older: () => [second] }, undefined, readMs)!.from, offset: 3 };
+  writeFileSync(`${first}.gz`, gzipSync('a1\na2\n'));
+  writeFileSync(`${second}.gz`, gzipSync(`b1\nb2\n${'more\n'.repeat(5000)}`, { level: 0 }));
+  writeFileSync(third, 'c1\nc2\n');
+  const next = (from: Position, ...older: string[]) => {
+    const chunk = readNextChunk({ path, older: () => older }, from, readMs);
+    return [chunk?.bytes.toString().split('\n')[0], chunk?.hasGap];
+  };
+  t.strictSame(next(position, `${first}.gz`, `${second}.gz`, third), ['b2', false], 'its file was compressed');
+  t.strictSame(next(position, `${first}.gz`, `${second}.gz`), ['b2', false], 'in the middle of a rotation');
+  const inFirst = { ...readNextChunk({ path, older: () => [`${first}.gz`] }, undefined, readMs)!.from, offset: 3 };
+  t.strictSame(next(inFirst, `${second}.gz`, third), ['b1', true], 'its file was deleted');
+  const reused = { ...inFirst, file: statSync(third).ino };
+  t.strictSame(next(reused, `${second}.gz`, third), ['b1', true], 'a newer file has its inode');
   t.end();
 });

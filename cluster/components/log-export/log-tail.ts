@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
+import { constants, gunzipSync } from 'node:zlib';
 import { compressed } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { partsSince } from '../../../node/kubelet/server/log-parts.ts';
 import type { Read, RecordReader } from './read-records.ts';
@@ -10,7 +10,7 @@ import type { Read, RecordReader } from './read-records.ts';
 export interface Position {
   /** the file's inode, which identifies it even after a rotation has renamed it */
   readonly file: number;
-  /** a hash of the file's first line, because a truncated file keeps its inode */
+  /** a hash of the file's first line, because a truncated file keeps its inode, and a compressed one does not */
   readonly head?: string | undefined;
   readonly offset: number;
   /** the wall-clock time of the last read */
@@ -37,15 +37,13 @@ export interface Chunk {
 
 const chunkBytesMax = 256 * 1024;
 const headBytesMax = 256;
+const compressedHeadBytesMax = 2048;
 /** How long to wait for the rest of a record. A container may exit without a final line break. */
 const quietMs = 10_000;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
-function readAt(path: string, offset: number, length = chunkBytesMax): Buffer {
-  if (path.endsWith(compressed)) {
-    return gunzipSync(readFileSync(path)).subarray(offset, offset + length);
-  }
+function readRaw(path: string, offset: number, length: number): Buffer {
   const file = openSync(path, 'r');
   try {
     const bytes = Buffer.alloc(length);
@@ -55,9 +53,17 @@ function readAt(path: string, offset: number, length = chunkBytesMax): Buffer {
   }
 }
 
+const readAt = (path: string, offset: number): Buffer =>
+  path.endsWith(compressed)
+    ? gunzipSync(readFileSync(path)).subarray(offset, offset + chunkBytesMax)
+    : readRaw(path, offset, chunkBytesMax);
+
 function headOf(path: string): string | undefined {
-  if (path.endsWith(compressed) || find(path) === undefined) return undefined;
-  const [line = ''] = readAt(path, 0, headBytesMax).toString('latin1').split('\n');
+  if (find(path) === undefined) return undefined;
+  const start = path.endsWith(compressed)
+    ? gunzipSync(readRaw(path, 0, compressedHeadBytesMax), { finishFlush: constants.Z_SYNC_FLUSH })
+    : readRaw(path, 0, headBytesMax);
+  const [line = ''] = start.toString('latin1', 0, headBytesMax).split('\n');
   return createHash('sha1').update(line).digest('base64');
 }
 
@@ -77,11 +83,14 @@ function placeOf(parts: readonly string[], { file, head, offset, atMs }: Positio
     const found = find(each);
     return found?.ino === file && (found.size >= offset || each.endsWith(compressed)) && startsAlike(each);
   };
-  const same = parts.find(fits);
+  const isCompressedCopy = (each: string): boolean =>
+    head !== undefined && each.endsWith(compressed) && headOf(each) === head;
+  const same = parts.find(fits) ?? parts.findLast(isCompressedCopy);
   if (same !== undefined) return { path: same, offset };
   const successor = partsSince(parts.slice(0, -1), atMs)[0];
   if (successor !== undefined && startsAlike(successor)) return { path: successor, offset };
-  return { path: successor ?? parts[0] ?? '', offset: 0, hasGap: true };
+  // rotations delete the oldest file first, so all remaining files are unread
+  return { path: parts[0] ?? '', offset: 0, hasGap: true };
 }
 
 /** Reads from `position`, which defaults to the start of the oldest file. Returns undefined if nothing is new. */
