@@ -101,3 +101,18 @@ void t.test('scale overrides an earlier edit of its number in cluster.yaml, and 
   t.strictSame(originAfterScale(dataDir, { nodes: 6 }), {});
   t.end();
 });
+
+void t.test('up warns if cluster.yaml takes the place of a file that is gone', (t) => {
+  const dir = t.testdir({ 'cluster.yaml': 'replicas: 1' });
+  t.chdir(dir);
+  const dataDir = `${dir}/.kuorum`;
+  saveState({ ...parseClusterConfig('replicas: 5', 'c'), dataDir });
+  noteOrigin(dataDir, { file: '../ci.yaml', given: { replicas: 5 } });
+  const wanted = (options = {}) => wantedFor(options, folderToStart(options), dataDir);
+  t.strictSame(wanted().notes, ['Warning: ci.yaml is gone, so cluster.yaml now configures this cluster']);
+  t.strictSame(wanted({ file: 'cluster.yaml' }).notes, []);
+  saveState(wanted().config);
+  noteOrigin(dataDir, wanted().origin);
+  t.strictSame(wanted().notes, []);
+  t.end();
+});

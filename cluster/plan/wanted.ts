@@ -133,6 +133,9 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
     const gone = `The cluster keeps the settings of a file that is gone: ${keys}. ${next}`;
     return { config, origin: { given }, notes: keys === '' ? warnings : [...warnings, gone] };
   }
+  const lastPath = last.file === undefined ? undefined : resolve(folder, last.file);
+  if (existing !== undefined && options.file === undefined && lastPath !== undefined && !existsSync(lastPath))
+    warnings.push(`Warning: ${relative('.', lastPath)} is gone, so ${file} now configures this cluster`);
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
     ...warnings,
