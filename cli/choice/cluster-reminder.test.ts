@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import t from 'tap';
 import { clusterReminder } from './cluster-reminder.ts';
-import { withCluster } from './data-dir.ts';
+import { dataDirText, withCluster } from './data-dir.ts';
 
 void t.test('advice that could harm another cluster gets the flag that chose this one', async (t) => {
   const reminder = (message: string, ...flags: string[]): string =>
@@ -13,4 +13,16 @@ void t.test('advice that could harm another cluster gets the flag that chose thi
   t.equal(reminder('Run `kuorum image list`', '--data-dir', 'a'), '');
   const member = new Command().option('--data-dir <dir>').parse(['--data-dir', 'm1'], { from: 'user' });
   t.equal(clusterReminder('Run `kuorum recover`', member), '');
+});
+
+void t.test('verify and recover, which take the folder in other forms, also get the flag', async (t) => {
+  const verify = () => new Command().argument('[dir]', `a member, or ${dataDirText}`).option('--data-dir <dir>');
+  const recover = () => new Command().option('--data-dir <dirs...>', `${dataDirText}, or members`);
+  const reminder = (command: Command, ...flags: string[]): string =>
+    clusterReminder('Run `kuorum down`', command.parse(flags, { from: 'user' }));
+  t.match(reminder(verify(), 'a'), 'Add --data-dir a ');
+  t.match(reminder(verify(), '--data-dir', 'a'), 'Add --data-dir a ');
+  t.match(reminder(recover(), '--data-dir', 'a'), 'Add --data-dir a ');
+  t.equal(reminder(verify()), '');
+  t.equal(reminder(recover(), '--data-dir', 'm1', 'm2'), '');
 });

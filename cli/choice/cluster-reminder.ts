@@ -10,8 +10,11 @@ const harmfulAdvice = /`kuorum (?:reset|down|leave|restore|recover|replace)\b(?!
  * message advises would act on the current folder's cluster instead.
  */
 export function clusterReminder(message: string, command: Command): string {
-  const choosesCluster = command.options.some(({ description }) => description === dataDirText);
-  const { dataDir, file } = command.opts<{ dataDir?: string; file?: string }>();
+  const namesCluster = ({ description }: { description: string }): boolean => description.includes(dataDirText);
+  const isArgument = command.registeredArguments.some(namesCluster);
+  const { dataDir: given, file } = command.opts<{ dataDir?: string | string[]; file?: string }>();
+  const [dataDir, ...others] = [given ?? (isArgument ? command.args : [])].flat();
+  const choosesCluster = others.length === 0 && (isArgument || command.options.some(namesCluster));
   const [flag, value] = dataDir === undefined ? ['--file', file] : ['--data-dir', dataDir];
   if (!choosesCluster || value === undefined || !harmfulAdvice.test(message)) return '';
   return `\nAdd ${flag} ${shellQuote(value)} to the kuorum commands above`;
