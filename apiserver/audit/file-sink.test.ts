@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import fs, { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
@@ -91,4 +92,21 @@ void t.test('the file of FileSink has all events since it or its folder was last
   }
   t.equal(statSync(path).mode & 0o777, 0o600);
   await sink.close();
+});
+
+void t.test('FileSink waits while standard output is a full pipe', async (t) => {
+  let output = '';
+  let calls = 0;
+  const writeSync = (_fd: number, line: Buffer, at: number): number => {
+    if (++calls % 2 === 0) throw Object.assign(new Error('the pipe is full'), { code: 'EAGAIN' });
+    output += line.toString('utf8', at, at + 1);
+    return 1;
+  };
+  const original = fs.writeSync;
+  Object.assign(fs, { writeSync });
+  syncBuiltinESMExports();
+  const isWritten = new FileSink({ ...unlimited, path: '-' }).write('{}');
+  Object.assign(fs, { writeSync: original });
+  syncBuiltinESMExports();
+  t.strictSame({ isWritten, output }, { isWritten: true, output: '{}\n' });
 });

@@ -34,6 +34,8 @@ export interface FileSinkOptions {
 
 const standardOutput = 1;
 const newline = 0x0a;
+/** how often to wait 1 ms for the reader of a full pipe; after that, writes fail at once until it reads again */
+const pipeWaitsMax = 1_000;
 
 /** Appends lines to a file. A full file is rotated to a name such as `audit-2026-01-02T03-04-05.678.log`. */
 export class FileSink implements AuditSink {
@@ -45,6 +47,8 @@ export class FileSink implements AuditSink {
   #isInsideLine = false;
   /** true if the last write failed; only the first of consecutive failures is logged */
   #isFailing = false;
+  /** the number of waits since the last successful write */
+  #pipeWaits = 0;
   #compressing: Promise<void> = Promise.resolve();
 
   /** Throws if the file cannot be opened. */
@@ -74,10 +78,25 @@ export class FileSink implements AuditSink {
     if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
     // a write to a full disk or pipe may be partial
     for (let at = 0; at < line.length;) {
-      const written = writeSync(this.#fd, line, at);
+      const written = this.#writeSome(line, at);
       at += written;
       this.#bytes += written;
       this.#isInsideLine = line[at - 1] !== newline;
+    }
+  }
+
+  /** Returns the number of bytes written. Waits for a full pipe, because Node makes standard output non-blocking. */
+  #writeSome(line: Buffer, at: number): number {
+    for (;;) {
+      try {
+        const written = writeSync(this.#fd, line, at);
+        this.#pipeWaits = 0;
+        return written;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'EAGAIN' || this.#pipeWaits >= pipeWaitsMax) throw error;
+        this.#pipeWaits++;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+      }
     }
   }
 
