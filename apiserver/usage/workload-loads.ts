@@ -35,9 +35,10 @@ const readySinceMs = ({ status }: Pod): number =>
 
 const isUsable = (pod: Pod): boolean => pod.metadata?.deletionTimestamp === undefined && isReady(pod);
 
+/** `pods` is 0 if the last ready pod was deleted or became unready after the caller had read it. */
 const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> => ({
-  ...(nanoCores !== undefined && { nanoCores: nanoCores / pods }),
-  ...(bytes !== undefined && { bytes: bytes / pods }),
+  ...(nanoCores !== undefined && { nanoCores: nanoCores / Math.max(pods, 1) }),
+  ...(bytes !== undefined && { bytes: bytes / Math.max(pods, 1) }),
 });
 
 /**
