@@ -183,3 +183,13 @@ void t.test('a cache whose conversion keeps failing spends a small part of its t
   }
   t.ok(busyMs >= 500 && busyMs <= 6000, `${busyMs} ms of a minute`);
 });
+
+void t.test('the cache reaches each revision of another resource without waiting for a timer', async (t) => {
+  const client = new MemoryEtcd().client();
+  const cache = await startCache(t, { client, clock: new TestClock() });
+  for (let i = 0; i < 3; i++) {
+    const operations = [{ put: { key: '/registry/secrets/a', value: new Uint8Array() } }];
+    const { revision } = await client.write({ guards: [], operations });
+    t.equal(await Promise.race([cache.waitFor(revision, 60_000), nextTurn()]), true);
+  }
+});

@@ -60,7 +60,7 @@ export class WatchCache {
   readonly #log: Log;
   readonly #eventsMax: number;
   readonly #codec: ObjectCodec | undefined;
-  /** increases with each fill of the cache, so that events from an earlier fill's watch are ignored */
+  /** increases whenever the store's watch ends, so that its batches that still wait to be decoded are ignored */
   #filling = 0;
   /** resolves when all earlier batches of events are applied; the next batch waits for it, to keep the order */
   #earlier: Promise<void> = Promise.resolve();
@@ -82,6 +82,8 @@ export class WatchCache {
   #retries = 0;
   #cancelTimer: (() => void) | undefined;
   #cancelProgress: (() => void) | undefined;
+  /** callers that wait for the same revision share a progress request */
+  #lastAwaited = 0;
 
   constructor(options: WatchCacheOptions) {
     this.#client = options.client;
@@ -205,7 +207,8 @@ export class WatchCache {
         resolve(reached);
       };
       this.#waiters.add(waiter);
-      this.#askProgress();
+      if (revision !== this.#lastAwaited || this.#waiters.size === 1) this.#askProgress();
+      this.#lastAwaited = revision;
     });
   }
 
@@ -224,9 +227,9 @@ export class WatchCache {
 
   /** Repeats progress requests while callers wait, because a response is lost if its connection breaks. */
   #askProgress(): void {
-    if (this.#cancelProgress !== undefined || this.#stopped) return;
+    if (this.#stopped) return;
     this.#watch?.requestProgress();
-    this.#cancelProgress = this.#clock.after(progressRetryMs, () => {
+    this.#cancelProgress ??= this.#clock.after(progressRetryMs, () => {
       this.#cancelProgress = undefined;
       if (this.#waiters.size > 0) this.#askProgress();
     });
@@ -241,7 +244,7 @@ export class WatchCache {
       this.#entries = entries;
       this.#changes++;
       this.#ring = new EventRing(this.#eventsMax, revision);
-      const filling = ++this.#filling;
+      const filling = this.#filling;
       this.#watch = this.#client.watch(this.#prefix, revision + 1, {
         events: (events, upTo) => this.#receive(events, upTo, filling),
         progress: (upTo) => this.#receive([], upTo, filling),
@@ -294,6 +297,7 @@ export class WatchCache {
   }
 
   #refill(error: unknown, delayMs = retryDelayMs): void {
+    this.#filling++;
     this.#watch?.cancel();
     this.#watch = undefined;
     if (this.#stopped) return;
@@ -329,10 +333,7 @@ export class WatchCache {
       if (filling !== this.#filling) return;
       this.#apply(events, upTo, new Map(puts.map((kv, i) => [kv, objects[i]])));
     } catch (error) {
-      if (filling !== this.#filling) return;
-      // ignore later batches, because they would advance the revision although events are missing
-      this.#filling++;
-      this.#refill(error);
+      if (filling === this.#filling) this.#refill(error);
     }
   }
 
