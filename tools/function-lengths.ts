@@ -7,7 +7,7 @@ export interface FunctionLength {
 
 const opening =
   /^(\s*)(?:export )?(?:default )?(?:async )?(?:(?:function\*? ([\w$]+))|(?:(?:static |override |async |get |set |\*)*(#?[\w$]+)\([^=]*\)?.*\{$)|(?:const ([\w$]+) = (?:async )?(?:<.*>)?\(.*\{$))/;
-const keywords = new Set(['if', 'for', 'while', 'switch', 'catch', 'return', 'constructor', 'super', 'await', 'else']);
+const keywords = new Set(['if', 'for', 'while', 'switch', 'catch', 'return', 'super', 'await', 'else']);
 
 /** Finds the functions in a source file. Each ends at the next `}` with the same indentation as its first line. */
 export function functionLengths(text: string): FunctionLength[] {

@@ -116,8 +116,13 @@ export class RaftMember implements RaftNode, TransportEvents {
     });
     const retryMs = Math.min(readRetryMsMax, options.electionMs / 2);
     this.#reads = new ReadBarrier(this.#readHost(), `${options.id}-${randomId64(parts.random).toString(16)}`, retryMs);
-    this.#exchange = new SnapshotExchange({
-      machine,
+    this.#exchange = this.#newExchange(parts);
+    void recovered.wal.failed.then((error) => this.#fail(error));
+  }
+
+  #newExchange({ options, log, recovered, window, raw, faultPoint }: MemberParts): SnapshotExchange {
+    return new SnapshotExchange({
+      machine: options.machine,
       snapshots: recovered.snapshots,
       transport: () => this.#transport!,
       appliedIndex: () => this.#applier.applied,
@@ -129,9 +134,8 @@ export class RaftMember implements RaftNode, TransportEvents {
       onReceived: (offer) => this.#enter(() => raw.step(offer)),
       clock: this.#clock,
       log,
-      faultPoint: parts.faultPoint,
+      faultPoint,
     });
-    void recovered.wal.failed.then((error) => this.#fail(error));
   }
 
   /** Starts the member. The transport must already listen and know its peers. */
