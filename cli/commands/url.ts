@@ -9,7 +9,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { hasWholeKubeconfig, missingMajority, writeKubeconfig, refuseSingleProcess } from '../../cluster/cluster.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
 import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
-import { loadState } from '../../cluster/files.ts';
+import { loadState, refuseRoot } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
 import { closest } from '../../base/text/suggest.ts';
@@ -82,7 +82,10 @@ export async function url(dataDir: string, service: string, namespace: string): 
   }
   const missing = missingMajority(layout);
   if (missing !== undefined) throw new UserError(missing);
-  if (!hasWholeKubeconfig(layout)) writeKubeconfig(layout);
+  if (!hasWholeKubeconfig(layout)) {
+    refuseRoot(dataDir);
+    writeKubeconfig(layout);
+  }
   const client = createKubeClient({
     ...loadKubeconfig(layout.kubeconfig),
     userAgent: 'kuorum-url',
