@@ -29,7 +29,9 @@ export function namesIn(folder: string): string[] {
   }
 }
 
-const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+/** False also below a folder that this user may not enter, such as `lost+found`, where `statSync` would throw. */
+const isFolder = (path: string): boolean =>
+  existsSync(path) && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** True if the folder holds Kuorum's WAL, or no WAL. etcd's segments have similar names, but lack our magic bytes. */
 export function isOurLog(folder: string): boolean {

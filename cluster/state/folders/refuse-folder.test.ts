@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -96,3 +96,19 @@ void t.test(
     t.end();
   },
 );
+
+void t.test('a cluster may begin beside a folder that this user cannot enter', (t) => {
+  const disk = folder('own disk', 'lost+found/');
+  const closed = join(disk, 'lost+found');
+  const isRoot = process.geteuid?.() === 0;
+  for (const path of [root, disk]) chmodSync(path, 0o755);
+  chmodSync(closed, 0);
+  if (isRoot) process.seteuid!(54_321);
+  try {
+    t.equal(clusterFolderFault(disk), undefined);
+  } finally {
+    if (isRoot) process.seteuid!(0);
+    chmodSync(closed, 0o700);
+  }
+  t.end();
+});
