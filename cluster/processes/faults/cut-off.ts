@@ -20,10 +20,15 @@ export function setCutOff(layout: Pick<Layout, 'runDir'>, replica: string, isCut
  * Returns a function that says whether this process' replica is cut off now. It first clears any earlier cut-off, so a
  * replica always starts connected.
  */
-export function followCutOff(layout: Pick<Layout, 'runDir'>, replica: string): () => boolean {
+export function followCutOff(layout: Pick<Layout, 'runDir'>, replica: string, watchFolder = watch): () => boolean {
   setCutOff(layout, replica, false);
   let isCut = false;
   const folder = dirname(fileOf(layout, replica));
-  watch(folder, { persistent: false }, () => (isCut = isCutOff(layout, replica))).on('error', () => {});
+  try {
+    watchFolder(folder, { persistent: false }, () => (isCut = isCutOff(layout, replica))).on('error', () => {});
+  } catch {
+    // other programs, such as editors, may have used up this user's inotify limits
+    return () => isCutOff(layout, replica);
+  }
   return () => isCut;
 }
