@@ -25,12 +25,11 @@ const mayWorkLater = (error: unknown): boolean =>
  * Retries a step while the API server is unreachable or answers 5xx: a slow machine can be overloaded in a cluster's
  * first seconds.
  */
-export async function untilAnswered(step: () => Promise<void>, clock = systemClock): Promise<void> {
+export async function untilAnswered<T>(step: () => Promise<T>, clock = systemClock): Promise<T> {
   const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     try {
-      await step();
-      return;
+      return await step();
     } catch (error) {
       if (!mayWorkLater(error) || clock.monotonicMs() > endMs) throw error;
       await sleep(pauseMs, clock);

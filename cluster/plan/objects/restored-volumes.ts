@@ -8,6 +8,7 @@ import type { KubeClient } from '../../../client/types.ts';
 import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
+import { untilAnswered } from './first-objects.ts';
 
 /**
  * After a backup is restored into a different data directory, copies the volumes' files from their old location. A
@@ -22,7 +23,8 @@ export async function copyRestoredVolumes(
   // data folder may now be in use by another machine that shares this disk.
   if (layout.config.machines !== undefined) return;
   const folder = layout.volumesDir;
-  for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
+  const { items } = await untilAnswered(() => client.resource(persistentVolumes).list());
+  for (const { metadata, spec } of items) {
     const name = metadata?.name ?? '';
     const from = spec?.hostPath?.path ?? '';
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
