@@ -38,3 +38,9 @@ void t.test('close() ends the connection after the last frame, without waiting f
   t.ok(Buffer.concat(written).toString('latin1').endsWith('last\x88\x02\x03\xe8'));
   t.notOk(socket.destroyed, 'late input does not cause a reset');
 });
+
+void t.test('webSocketOf rejects if the client has already disconnected', async (t) => {
+  const socket = new Duplex();
+  await once(socket.destroy(), 'close');
+  await t.rejects(webSocketOf(request, socket, Buffer.alloc(0), ''), /the client disconnected/);
+});

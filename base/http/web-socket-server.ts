@@ -49,6 +49,7 @@ export function webSocketOf(
   chosenProtocols.set(request, protocol);
   return new Promise((resolve, reject) => {
     const gone = (): void => reject(new Error('the client disconnected or sent an invalid WebSocket handshake'));
+    if (socket.destroyed) return gone();
     socket.once('close', gone);
     server.handleUpgrade(request, socket, head, (webSocket) => {
       socket.off('close', gone);
