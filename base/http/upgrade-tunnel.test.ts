@@ -94,3 +94,13 @@ void t.test('joinStreams discards the input that an ended server never reads, an
   await joined;
   t.strictSame(received, ['bye']);
 });
+
+void t.test('dialUpgrade rejects if its client has already disconnected', async (t) => {
+  const { url, close } = await listen('HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n');
+  t.teardown(close);
+  const dialled = dialUpgrade({ url, method: 'GET', headers, timeoutMs: 60_000, signal: AbortSignal.abort() });
+  await t.rejects(
+    dialled.then((answer) => void (answer.kind === 'answered' && answer.body.destroy())),
+    /was cancelled/,
+  );
+});

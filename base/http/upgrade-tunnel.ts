@@ -74,7 +74,8 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
       body.once('close', forget);
       resolve({ kind: 'answered', code: body.statusCode ?? 502, headers: body.headers, body });
     });
-    call.end();
+    if (signal?.aborted) giveUp();
+    else call.end();
   });
 }
 
