@@ -15,6 +15,9 @@ export function upgradeResponse(request: IncomingMessage, socket: Socket): Serve
     socket.destroy();
     return undefined;
   }
+  // Node's server has released the socket, so it no longer tells the response when backpressure ends
+  Object.defineProperty(response, 'writableNeedDrain', { get: () => socket.writableNeedDrain });
+  socket.on('drain', () => response.emit('drain'));
   // close the connection after the response, even if the client keeps it open
   return response.once('finish', () => socket.destroySoon());
 }
