@@ -124,7 +124,7 @@ export class SendWindows<Stream extends SendingStream> {
     }
   }
 
-  /** Sends one stream's queued data. Returns true if it reached `bytesMax` and has more to send. */
+  /** Sends one stream's queued data. Returns true if it sent some and has more to send. */
   #pump(stream: Stream, bytesMax = Infinity): boolean {
     if (!this.#waiting.has(stream)) return false;
     const before = stream.outboundBytes;
@@ -138,7 +138,7 @@ export class SendWindows<Stream extends SendingStream> {
       this.#send(stream, room);
     }
     if (stream.outboundBytes < before) stream.wentOn();
-    if (stream.outbound.length > 0) return before - stream.outboundBytes >= bytesMax;
+    if (stream.outbound.length > 0) return stream.outboundBytes < before;
     this.#waiting.delete(stream);
     this.#options.onSent(stream);
     return false;
