@@ -10,6 +10,7 @@ import { hostsFile } from './containers/hosts-file.ts';
 import { LogLinks } from './containers/log-links.ts';
 import { releaseDevices } from './volumes/loop-device.ts';
 import { unmountBelow } from './volumes/memory-volume.ts';
+import { removeFolder } from './volumes/remove-folder.ts';
 import { readLog } from './server/log-reader.ts';
 import { volumeFolderOf } from './volume-paths.ts';
 
@@ -149,14 +150,14 @@ export class PodFiles {
       if (emptyDir === undefined) continue;
       const folder = volumeFolderOf(this.podDir(uid), name);
       await unmountBelow(folder);
-      await rm(folder, { recursive: true, force: true });
+      await removeFolder(folder);
     }
   }
 
   async remove(uid: string, pod: Pod | undefined): Promise<void> {
     await releaseDevices(this.podDir(uid));
     await unmountBelow(this.podDir(uid));
-    await rm(this.podDir(uid), { recursive: true, force: true });
+    await removeFolder(this.podDir(uid));
     const deleted = pod ?? (await this.#podOfLogs(uid));
     if (deleted) await this.deletedLogs.keep(deleted, this.logDir(deleted));
     await this.logLinks?.prune();

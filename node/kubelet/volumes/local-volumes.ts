@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readlinkSync, symlinkSync } from 'node:fs';
-import { chmod, rm, writeFile } from 'node:fs/promises';
+import { chmod, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Node, PersistentVolume } from '../../../api/types/core-v1.ts';
 import { removalAnnotation, removalsOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { makeFolder, makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
+import { removeFolder } from './remove-folder.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
@@ -105,7 +106,7 @@ export class LocalVolumes {
     const names = removalsOf(node.metadata?.annotations, 'remove');
     if (names.length === 0) return;
     const paths = names.flatMap((name) => this.#folders.map((folder) => join(folder, name)));
-    for (const path of paths) await rm(path, { recursive: true, force: true });
+    for (const path of paths) await removeFolder(path);
     const annotations = Object.fromEntries(names.map((name) => [removalAnnotation(name), 'removed']));
     await client.resource(nodes).patch(node.metadata?.name ?? '', 'merge', { metadata: { annotations } });
   }

@@ -1,0 +1,22 @@
+import { createHook } from 'node:async_hooks';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { PodFiles } from '../pod-files.ts';
+
+void t.test('removing a pod’s folder limits concurrent file operations, and follows no symlinks', async (t) => {
+  const many = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`file-${i}`, '']));
+  const dir = t.testdir({ other: { kept: '' }, pods: { u1: { many, link: t.fixture('symlink', '../../other') } } });
+  const pending = new Set<number>();
+  let pendingMax = 0;
+  const hook = createHook({
+    init(id, type) {
+      if (type.startsWith('FSREQ')) pendingMax = Math.max(pendingMax, pending.add(id).size);
+    },
+    before: (id) => void pending.delete(id),
+  }).enable();
+  await new PodFiles(dir, 'cluster.local').remove('u1', undefined).finally(() => hook.disable());
+  t.ok(pendingMax < 100, `${pendingMax} operations at once`);
+  t.strictSame(readdirSync(join(dir, 'pods')), []);
+  t.strictSame(readdirSync(join(dir, 'other')), ['kept']);
+});
