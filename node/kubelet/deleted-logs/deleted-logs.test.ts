@@ -1,4 +1,6 @@
+import { promises } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -46,4 +48,17 @@ void t.test('DeletedLogs keeps the logs of a pod for an hour, even across a rest
   later.start();
   await later.stop();
   t.strictSame(await readdir(join(dir, 'deleted')), []);
+});
+
+void t.test('DeletedLogs removes the logs of a pod if the disk is full', async (t) => {
+  const dir = t.testdir({ pods: { web: { app: { '0.log': 'x' } } } });
+  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  const { restore } = t.capture(promises, 'writeFile', () => Promise.reject(full));
+  syncBuiltinESMExports();
+  const logs = new DeletedLogs(join(dir, 'deleted'), systemClock);
+  await t.resolves(logs.keep({ metadata: { uid: 'u1' } }, join(dir, 'pods', 'web')));
+  restore();
+  syncBuiltinESMExports();
+  await logs.stop();
+  t.strictSame(await readdir(join(dir, 'pods')), []);
 });

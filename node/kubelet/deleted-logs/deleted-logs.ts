@@ -63,10 +63,15 @@ export class DeletedLogs {
     const facts = { namespace, name, uid, labels, ownerReferences };
     const pod: DeletedPod = { metadata: facts, deletedAt: rfc3339(this.#clock.nowMs()), containers };
     const folder = join(this.#root, uid);
-    await mkdir(this.#root, { recursive: true });
-    await rm(folder, { recursive: true, force: true });
-    await writeFile(join(logDir, factsFile), JSON.stringify(pod));
-    await rename(logDir, folder);
+    try {
+      await mkdir(this.#root, { recursive: true });
+      await rm(folder, { recursive: true, force: true });
+      await writeFile(join(logDir, factsFile), JSON.stringify(pod));
+      await rename(logDir, folder);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+      await rm(logDir, { recursive: true, force: true }); // deleting a pod must free space on a full disk
+    }
     this.#kept.delete(folder);
     this.#prune();
   }
