@@ -1,6 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { Failure } from '../plan/pod-record.ts';
@@ -118,7 +119,7 @@ export class EvictionManager {
     if (this.#isEnding()) return; // wait: the last evicted pod may free enough when it ends
     warn('EvictionThresholdMet', `Attempting to reclaim ${resource}`);
     if (condition === 'DiskPressure') {
-      await freeDisk();
+      await freeDisk().catch((error: unknown) => log.warn({ error: messageOf(error) }, 'could not free disk space'));
       if (this.#step(observationsOf((await usage()).node)) === undefined) return;
     }
     const others = candidates.filter(({ pod }) => pod.metadata?.uid !== this.#evicted?.pod.metadata?.uid);
