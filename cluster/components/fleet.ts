@@ -1,5 +1,6 @@
-import { mkdirSync, watch } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { watchFolder } from '../../base/files/watch-folder.ts';
 import type { Log } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { startFleet } from '../../node/fleet/fleet.ts';
@@ -35,9 +36,9 @@ export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
   });
   const folder = dirname(haltsFile(layout));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const watcher = watch(folder, () => fleet.look());
+  const unwatch = watchFolder(folder, () => fleet.look());
   return [
-    { name: 'commands', stop: () => Promise.resolve(watcher.close()) },
+    { name: 'commands', stop: () => Promise.resolve(unwatch()) },
     { name: 'client', stop: () => client.close() },
     { name: 'nodes', stop: () => fleet.stop() },
   ];

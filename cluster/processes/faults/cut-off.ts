@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, rmSync, watch, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { watchFolder } from '../../../base/files/watch-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 
 /** While this file exists, the replica gets no messages from the others, and they get none from it. */
@@ -20,15 +21,10 @@ export function setCutOff(layout: Pick<Layout, 'runDir'>, replica: string, isCut
  * Returns a function that says whether this process' replica is cut off now. It first clears any earlier cut-off, so a
  * replica always starts connected.
  */
-export function followCutOff(layout: Pick<Layout, 'runDir'>, replica: string, watchFolder = watch): () => boolean {
+export function followCutOff(layout: Pick<Layout, 'runDir'>, replica: string): () => boolean {
   setCutOff(layout, replica, false);
   let isCut = false;
   const folder = dirname(fileOf(layout, replica));
-  try {
-    watchFolder(folder, { persistent: false }, () => (isCut = isCutOff(layout, replica))).on('error', () => {});
-  } catch {
-    // other programs, such as editors, may have used up this user's inotify limits
-    return () => isCutOff(layout, replica);
-  }
+  watchFolder(folder, () => (isCut = isCutOff(layout, replica)), { persistent: false });
   return () => isCut;
 }

@@ -1,5 +1,6 @@
-import { existsSync, watch } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { watchFolder } from '../../../base/files/watch-folder.ts';
 
 /** Waits until one of `names` exists in `folder`, and resolves with that name, or with undefined if `signal` aborts. */
 export function waitForFile(
@@ -7,10 +8,9 @@ export function waitForFile(
   names: readonly string[],
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  return new Promise((resolve, reject) => {
-    const watcher = watch(folder);
+  return new Promise((resolve) => {
     const end = (name: string | undefined): void => {
-      watcher.close();
+      unwatch();
       signal?.removeEventListener('abort', onAbort);
       resolve(name);
     };
@@ -19,8 +19,7 @@ export function waitForFile(
       const found = names.find((name) => existsSync(join(folder, name)));
       if (found !== undefined) end(found);
     };
-    watcher.on('change', check);
-    watcher.on('error', reject);
+    const unwatch = watchFolder(folder, check);
     if (signal?.aborted) end(undefined);
     else signal?.addEventListener('abort', onAbort, { once: true });
     check();
