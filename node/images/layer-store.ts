@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmod, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
+import { removeFolder } from '../../base/files/remove-folder.ts';
 import { objectIn } from '../../base/json-object.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
@@ -28,7 +29,7 @@ async function makeWritable(folder: string): Promise<void> {
 
 async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<void> {
   try {
-    await rm(folder, { recursive: true, force: true });
+    await removeFolder(folder);
   } catch {
     if (asRoot !== undefined) {
       // some files belong to the user's subordinate UIDs, so delete them as root of a user namespace
@@ -37,7 +38,7 @@ async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<v
       return;
     }
     await makeWritable(folder);
-    await rm(folder, { recursive: true, force: true });
+    await removeFolder(folder);
   }
 }
 

@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
+import { removeFolder } from '../../base/files/remove-folder.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './containers/container-config.ts';
 import { DeletedLogs } from './deleted-logs/deleted-logs.ts';
@@ -10,7 +11,6 @@ import { hostsFile } from './containers/hosts-file.ts';
 import { LogLinks } from './containers/log-links.ts';
 import { releaseDevices } from './volumes/loop-device.ts';
 import { unmountBelow } from './volumes/memory-volume.ts';
-import { removeFolder } from './volumes/remove-folder.ts';
 import { readLog } from './server/log-reader.ts';
 import { volumeFolderOf } from './volume-paths.ts';
 

@@ -1,6 +1,7 @@
-import { mkdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../../base/clock.ts';
+import { removeFolder } from '../../../base/files/remove-folder.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -366,7 +367,7 @@ export class Containers {
     await unmountRoot(this.folderOf(id));
     const { images } = this.#options;
     await removeImageVolumes({ containerId: id, folder: this.folderOf(id), images });
-    await rm(this.folderOf(id), { recursive: true, force: true });
+    await removeFolder(this.folderOf(id));
     await images.release(id);
   }
 }

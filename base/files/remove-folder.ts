@@ -15,7 +15,7 @@ export async function removeFolder(folder: string | Buffer): Promise<void> {
     const paths = names.slice(i, i + unlinksMax).map((name) => Buffer.concat([prefix, name]));
     const left: Buffer[] = [];
     await Promise.all(paths.map((path) => unlink(path).catch(() => left.push(path))));
-    for (const path of left) await removeFolder(path).catch(() => {});
+    for (const path of left) await removeFolder(path);
   }
-  await rm(folder, { recursive: true, force: true }); // rejects if a file could not be removed above
+  await rm(folder, { recursive: true, force: true });
 }

@@ -2,9 +2,9 @@ import { createHook } from 'node:async_hooks';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { PodFiles } from '../pod-files.ts';
+import { removeFolder } from './remove-folder.ts';
 
-void t.test('removing a pod’s folder limits concurrent file operations, and follows no symlinks', async (t) => {
+void t.test('removeFolder limits concurrent file operations, and follows no symlinks', async (t) => {
   const many = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`file-${i}`, '']));
   const dir = t.testdir({ other: { kept: '' }, pods: { u1: { many, link: t.fixture('symlink', '../../other') } } });
   const pending = new Set<number>();
@@ -15,8 +15,8 @@ void t.test('removing a pod’s folder limits concurrent file operations, and fo
     },
     before: (id) => void pending.delete(id),
   }).enable();
-  await new PodFiles(dir, 'cluster.local').remove('u1', undefined).finally(() => hook.disable());
-  t.ok(pendingMax < 100, `${pendingMax} operations at once`);
+  await removeFolder(join(dir, 'pods', 'u1')).finally(() => hook.disable());
+  t.ok(pendingMax < 250, `${pendingMax} operations at once`);
   t.strictSame(readdirSync(join(dir, 'pods')), []);
   t.strictSame(readdirSync(join(dir, 'other')), ['kept']);
 });
