@@ -18,6 +18,7 @@ import {
 } from '../state-machine/records.ts';
 import { loadState } from '../state-machine/store-state.ts';
 import { applyEntry } from '../state-machine/apply-entry.ts';
+import { authKey } from '../state-machine/auth-records.ts';
 import { compareLogAndStore } from './log-against-store.ts';
 import type { Comparison } from './log-against-store.ts';
 
@@ -61,12 +62,13 @@ class Member {
   }
 
   async save(): Promise<void> {
-    const { mvcc, appliedIndex } = await this.#state;
+    const { mvcc, appliedIndex, auth } = await this.#state;
     while (mvcc.compactPending) mvcc.compactStep(1000);
     const { revision, compactRevision } = mvcc;
     await this.backend.write([
       { key: metaKey, value: jsonValue({ revision, compactRevision }) },
       { key: indexKey, value: jsonValue(appliedIndex) },
+      { key: authKey, value: jsonValue({ enabled: auth.enabled, revision: auth.revision }) },
     ]);
   }
 
@@ -250,3 +252,19 @@ void t.test(
     t.ok(damage.told > damage.missed, `damage is still reported: ${JSON.stringify(damage)}`);
   },
 );
+
+void t.test('log against store: a write that was refused for lack of a user is no fault', async (t) => {
+  const member = new Member();
+  const root = { user: 'root', authRevision: 3 };
+  await member.do({ auth: { userAdd: { name: 'root', options: { noPassword: true } } } });
+  await member.do({ auth: { userGrantRole: { user: 'root', role: 'root' } } });
+  await member.do({ auth: { enable: {} } });
+  for (let i = 0; i < 10; i++) await member.do({ ...root, put: put(`k${i}`, `v${i}`) });
+  await member.do({ put: put('anonymous', 'refused') });
+  await member.save();
+  t.equal(await member.revision, 11);
+  t.strictSame((await member.compare(5)).faults, [], 'while authentication is enabled');
+  await member.do({ ...root, auth: { disable: {} } });
+  await member.save();
+  t.strictSame((await member.compare(5)).faults, [], 'after it was disabled');
+});

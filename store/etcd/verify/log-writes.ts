@@ -25,12 +25,12 @@ class WriteReader {
   readonly #seen = new Set<string>();
   /** leases that definitely exist */
   readonly #leases: Set<bigint>;
-  readonly #alarmed: boolean;
+  readonly #mayRefuse: boolean;
   readonly writes: Write[] = [];
 
-  constructor(leases: Iterable<bigint>, alarmed: boolean) {
+  constructor(leases: Iterable<bigint>, mayRefuse: boolean) {
     this.#leases = new Set(leases);
-    this.#alarmed = alarmed;
+    this.#mayRefuse = mayRefuse;
   }
 
   add({ index, data }: Entry): void {
@@ -58,7 +58,7 @@ class WriteReader {
     }
     const operation = operationOf(command);
     if (operation === undefined) return;
-    const certain = isFirst && !this.#alarmed && user === '' && this.#cannotFail(operation);
+    const certain = isFirst && !this.#mayRefuse && user === '' && this.#cannotFail(operation);
     this.writes.push({ ...entry, operation, certain });
   }
 
@@ -71,18 +71,19 @@ class WriteReader {
 }
 
 /** Returns the writes in `entries`. The second argument is the store's state after it applied all of them. */
-export function writesOf(entries: readonly Entry[], { mvcc, alarms }: StoreState): readonly Write[] {
+export function writesOf(entries: readonly Entry[], { mvcc, alarms, auth }: StoreState): readonly Write[] {
   const commands = entries.filter(({ type, data }) => type === 'normal' && data.length > 0);
-  // the store may refuse writes during an alarm
-  let alarmed = alarms.size > 0;
+  // the store may refuse writes during an alarm, and refuses anonymous ones while authentication is enabled
+  let mayRefuse = alarms.size > 0 || auth.enabled;
   const older = new Set(mvcc.leases.keys());
   for (const { data } of commands) {
-    for (const { alarm, leaseGrant } of entryCodec.decode(data).commands.map((bytes) => commandCodec.decode(bytes))) {
-      alarmed ||= alarm !== undefined;
+    for (const bytes of entryCodec.decode(data).commands) {
+      const { alarm, leaseGrant, auth: authChange } = commandCodec.decode(bytes);
+      mayRefuse ||= alarm !== undefined || authChange?.disable !== undefined;
       if (leaseGrant) older.delete(leaseGrant.ID);
     }
   }
-  const reader = new WriteReader(older, alarmed);
+  const reader = new WriteReader(older, mayRefuse);
   for (const entry of commands) reader.add(entry);
   return reader.writes;
 }
