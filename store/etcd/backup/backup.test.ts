@@ -344,3 +344,20 @@ void t.test('a restore loses no change in the WAL of a killed etcd', async (t) =
     await t.rejects(restore(name), /start etcd once/, name);
   }
 });
+
+void t.test('a restore skips the v2 request that etcd 3.4 logs at each start', async (t) => {
+  const folder = t.testdir({ snap: {}, wal: {} });
+  const file = join(folder, 'snap', 'db');
+  await writeBackup(file, []);
+  // the fields 2 to 4 of etcdserverpb.Request: method, path and value
+  const fields = [
+    'PUT',
+    '/0/members/8e9e05c52164694d/attributes',
+    '{"name":"default","clientURLs":["http://localhost:2379"]}',
+  ];
+  const publish = Buffer.from(fields.flatMap((text, i) => [((i + 2) << 3) | 2, text.length, ...bytes(text)]));
+  writeEtcdLog(folder, [publish, etcdLog.request.encode({ put: { key: bytes('k') } })]);
+  const urls = ['http://127.0.0.1:1'];
+  const bootstrap = bootstrapOf({ name: 'a', initialCluster: { a: urls }, initialAdvertisePeerUrls: urls });
+  t.hasStrict(await restoreBackup({ file, dataDir: join(folder, 'a'), bootstrap }), { fromLog: 1, revision: 2 });
+});

@@ -34,6 +34,9 @@ message Header {
   string username = 2;
   uint64 auth_revision = 3 [jstype = JS_NUMBER];
 }
+message V2Request {
+  bytes method = 2;
+}
 message Request {
   etcdserverpb.PutRequest put = 4;
   etcdserverpb.DeleteRangeRequest delete_range = 5;
@@ -132,6 +135,11 @@ function entriesAfter(folder: string, applied: number): readonly WalEntry[] {
   return entries;
 }
 
+const v2Codec = loaded.codec<{ method: Uint8Array }>('walpb.V2Request');
+
+/** Before 3.6, etcd logs a request of its v2 API at each start. It changes no v3 key, and is not a valid `Request`. */
+const isV2 = (data: Uint8Array): boolean => v2Codec.decode(data).method.length > 0;
+
 const isAuth = (request: Record<string, unknown>): boolean =>
   Object.entries(request).some(([name, value]) => name.startsWith('auth') && value !== undefined);
 
@@ -155,7 +163,7 @@ export function unappliedChanges(file: string, applied: number): readonly LooseC
   const folder = logFolderOf(file);
   if (folder === undefined || !existsSync(folder)) return [];
   return entriesAfter(folder, applied).flatMap(({ Type: type, Data: data }) => {
-    if (type !== normalEntry || data.length === 0) return [];
+    if (type !== normalEntry || data.length === 0 || isV2(data)) return [];
     const request = etcdLog.request.decode(data);
     if (isAuth(request)) {
       throw new Error(
