@@ -50,7 +50,14 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   await pass(600_000);
   state.mvcc.sizeBytes = 10 * mib;
   t.equal(await pass(600_000), 3, 'repeated after most keys were deleted');
+  disk += 900 * mib;
+  t.equal(await pass(10_000), 4);
+  disk = 10 * mib; // the member measures its files only some seconds after the rewrite
+  await pass(60_000);
+  disk = 500 * mib;
+  t.equal(await pass(60_000), 4, 'not repeated within five minutes');
+  t.equal(await pass(600_000), 5, 'repeated for the waste of those five minutes');
   stop();
   disk += 900 * mib;
-  t.equal(await pass(3_600_000), 3);
+  t.equal(await pass(3_600_000), 5);
 });

@@ -36,9 +36,11 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
   };
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
-    if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
+    if (busy || compactPending || machine.stopped) return;
     const unusedBytes = diskBytes() - sizeBytes;
+    // `diskBytes` lags, so the result of a rewrite shows only during the pause after it
     leftBytes = Math.min(leftBytes, unusedBytes);
+    if (clock.monotonicMs() - lastMs < againAfterMs) return;
     if (unusedBytes > leftBytes + spareBytes && isWasteful(diskBytes(), sizeBytes)) void tidy();
   });
 }
