@@ -120,16 +120,17 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
     },
     async promote(leader, id) {
       const { machine, clusterId } = context();
-      const url = machine.state.members.get(leader)?.peerUrls[0];
-      if (url === undefined || call === undefined) return false;
-      try {
-        await call(url, promotePath, { clusterId: idToHex(clusterId), id } satisfies PromoteRequest, timeoutMs);
-        return true;
-      } catch (error) {
-        const final = error instanceof GrpcError && !retryableCodes.has(error.code);
-        if (final && error.message !== etcdError('not-leader').message) throw error;
-        return false;
+      if (call === undefined) return false;
+      for (const url of machine.state.members.get(leader)?.peerUrls ?? []) {
+        try {
+          await call(url, promotePath, { clusterId: idToHex(clusterId), id } satisfies PromoteRequest, timeoutMs);
+          return true;
+        } catch (error) {
+          const final = error instanceof GrpcError && !retryableCodes.has(error.code);
+          if (final && error.message !== etcdError('not-leader').message) throw error;
+        }
       }
+      return false;
     },
   };
 }
