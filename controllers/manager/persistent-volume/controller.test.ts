@@ -35,3 +35,29 @@ void t.test('a claim is bound despite a conflict, and again after its volume has
   const volume = (): PersistentVolume => store.get(persistentVolumes, '', 'v');
   await eventually('bound again', () => volume().spec?.claimRef?.name === 'c');
 });
+
+void t.test('a reserved volume is freed when its claim takes another volume', async (test) => {
+  const controllers = ['persistentvolume-binder-controller'];
+  const { store, create } = await startCluster(test, { controllers, leaderElect: false });
+  const volume = (name: string): PersistentVolume => store.get(persistentVolumes, '', name);
+  const accessModes = ['ReadWriteOnce'];
+  const capacity = { storage: '2Gi' };
+  const { metadata } = create(persistentVolumeClaims, {
+    metadata: { name: 'c' },
+    spec: { accessModes, resources: { requests: capacity }, storageClassName: '' },
+    status: { phase: 'Pending' },
+  });
+  const claimRef = { namespace: 'default', name: 'c', uid: metadata?.uid };
+  create(persistentVolumes, {
+    metadata: { name: 'small' },
+    spec: { accessModes, capacity: { storage: '1Gi' }, claimRef },
+  });
+  // Keys are handled in order, so once this marker is handled, the small volume is too.
+  create(persistentVolumes, { metadata: { name: 'the-marker' }, spec: { accessModes, capacity: { storage: '1Gi' } } });
+  await eventually('handled', () => volume('the-marker').status?.phase === 'Available');
+
+  create(persistentVolumes, { metadata: { name: 'large' }, spec: { accessModes, capacity } });
+  await eventually('bound', () => volume('large').status?.phase === 'Bound');
+  await eventually('freed', () => volume('small').status?.phase === 'Available');
+  test.equal(volume('small').spec?.claimRef?.uid, undefined);
+});

@@ -9,7 +9,7 @@ import type { KubeClient, KubeObject, Lister, ResourceRef } from '../../../clien
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
-import { watch } from '../watch.ts';
+import { changed, watch } from '../watch.ts';
 import { planClaim, planVolume } from './plan.ts';
 import type { Binding, StorageView } from './plan.ts';
 
@@ -107,7 +107,11 @@ export function persistentVolumeController(context: ControllerContext): Controll
       watch(persistentVolumeClaims, {
         wakes: (claim) => [keyOf(claim), ...(claim.spec?.volumeName ? [claim.spec.volumeName] : [])],
       }),
-      watch(persistentVolumeClaims, { on: ['deleted'], wakes: (claim) => reservedFor(claim, volumes) }),
+      watch(persistentVolumeClaims, {
+        on: ['updated', 'deleted'],
+        when: changed(({ spec }) => spec?.volumeName),
+        wakes: (claim, before = claim) => reservedFor(before, volumes),
+      }),
       watch(persistentVolumes, {
         wakes(volume, before) {
           // If the `claimRef` was removed, the former claim goes first, so that no waiting claim takes its volume.
