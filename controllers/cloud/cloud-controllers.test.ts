@@ -255,3 +255,24 @@ void t.test('a load balancer gets the changes of nodes that happen during a call
   await eventually('three calls', () => targets.length === 3);
   t.strictSame(targets, [0, 1, 0]);
 });
+
+void t.test('a Service gets its address again if its type is changed back after a failed cleanup', async (t) => {
+  const good = myProvider(context);
+  // like the API server, clear the status when the type changes
+  const setType = (type: string): void =>
+    void store.patch(services, 'default', 'a', { spec: { type }, status: { loadBalancer: null } }, '');
+  const failToDelete = async (): Promise<void> => {
+    setType('LoadBalancer');
+    throw new Error('the cloud is busy');
+  };
+  const loadBalancers = good.loadBalancers && { ...good.loadBalancers, delete: failToDelete };
+  const { store } = await startCluster(t, () => ({ ...good, loadBalancers }));
+  const created: Service = { metadata: { name: 'a' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } };
+  store.create(services, 'default', created);
+  const service = (): Service => store.get(services, 'default', 'a');
+  const hasAddress = (): boolean => service().status?.loadBalancer?.ingress !== undefined;
+  await eventually('it has an address', hasAddress);
+  setType('NodePort');
+  t.notOk(hasAddress());
+  await eventually('it has an address again', hasAddress);
+});

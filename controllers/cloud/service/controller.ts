@@ -33,7 +33,14 @@ export function serviceController(context: ControllerContext, provider: LoadBala
     for: services,
     only: (service) => wantsBalancer(service) || needsCleanup(service) || balancers.has(keyOf(service)),
     when: changed((service) => [balancerInput(service), hasFinalizer(service)]),
-    watches: [watch(nodes, { wakes: () => balancers.outdated() })],
+    watches: [
+      watch(nodes, { wakes: () => balancers.outdated() }),
+      watch(services, {
+        on: ['updated'],
+        when: changed(({ spec }) => spec?.type),
+        wakes: (service) => balancers.invalidate(keyOf(service)),
+      }),
+    ],
     async reconcile(service, key) {
       await balancers.sync(service);
       // the nodes may have changed while we waited for the provider
@@ -43,6 +50,11 @@ export function serviceController(context: ControllerContext, provider: LoadBala
   });
 }
 
+interface KnownBalancer {
+  service: Service;
+  nodes?: string;
+}
+
 class ServiceBalancers {
   readonly #balancers: LoadBalancers;
   readonly #services: Lister<Service>;
@@ -50,7 +62,7 @@ class ServiceBalancers {
   readonly #client: ResourceClient<Service>;
   readonly #events: EventRecorder;
   /** each load balancer's settings, by the key of its Service. `nodes` is absent until they are applied */
-  readonly #known = new Map<string, { readonly service: Service; readonly nodes?: string }>();
+  readonly #known = new Map<string, KnownBalancer>();
 
   constructor({ client, informers, recorder }: ControllerContext, balancers: LoadBalancers) {
     this.#balancers = balancers;
@@ -62,6 +74,14 @@ class ServiceBalancers {
 
   has(key: string): boolean {
     return this.#known.has(key);
+  }
+
+  /** A change of type clears the status, so `ensure` must run even if the type changes back. Returns `key`. */
+  invalidate(key: string): string {
+    const known = this.#known.get(key);
+    // replace the entry, so that a running sync cannot mark it as applied
+    if (known) this.#known.set(key, { service: known.service });
+    return key;
   }
 
   /** Cleans up after a Service that was deleted without our finalizer. `uid` identifies the key's current Service. */
@@ -98,14 +118,14 @@ class ServiceBalancers {
   async #ensure(service: Service): Promise<void> {
     const key = keyOf(service);
     const current = nodesFor(service, this.#nodes.list());
-    const now = { service, nodes: nodeSetText(current) };
+    const nodeSet = nodeSetText(current);
     const known = this.#known.get(key);
     // `kubectl replace` drops the finalizer
     const isNew = !hasFinalizer(service);
     if (!isNew && known?.nodes !== undefined && balancerInput(known.service) === balancerInput(service)) {
-      if (known.nodes === now.nodes) return;
+      if (known.nodes === nodeSet) return;
       await this.#balancers.update(service, current);
-      this.#known.set(key, now);
+      Object.assign(known, { service, nodes: nodeSet });
       this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
       return;
     }
@@ -115,10 +135,11 @@ class ServiceBalancers {
       const stillExists = await this.#changeFinalizers(service, { finalizers: [balancerFinalizer] });
       if (!stillExists) return;
     }
-    this.#known.set(key, { service });
+    const entry: KnownBalancer = { service };
+    this.#known.set(key, entry);
     const status = await this.#balancers.ensure(service, current);
     const isChanged = await this.#writeStatus(service, status);
-    this.#known.set(key, now);
+    entry.nodes = nodeSet;
     if (isNew || isChanged) this.#recordEvent(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
   }
 
