@@ -54,6 +54,9 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
     const changed = this.#check(request, quotas, write);
     if (request.dryRun || changed.length === 0) return;
     await this.#enqueue(namespace, async () => {
+      // Earlier writes in the queue may have filled one quota. Check that before charging the others, because a charge
+      // for a refused write stays until the controller's next recount.
+      for (const quota of changed.slice(1)) await this.#recheck(request, quota, write);
       for (const quota of changed) await this.#charge(request, quota, write);
     });
   }
@@ -71,6 +74,14 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
       if ('used' in verdict) changed.push(quota);
     }
     return changed;
+  }
+
+  /** Checks the latest version of the quota, which the cache may lack. Changes nothing. */
+  async #recheck(request: AdmissionRequest, { metadata }: ResourceQuota, write: QuotaWrite): Promise<void> {
+    await this.#changeStatus('', 'resourcequotas', request.namespace, metadata?.name ?? '', (current) => {
+      this.#check(request, [current], write);
+      return current;
+    });
   }
 
   async #charge(request: AdmissionRequest, { metadata }: ResourceQuota, write: QuotaWrite): Promise<void> {
