@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { FakeStore } from '../../testing/fake-context.ts';
 import { serviceAccountAdmission } from './service-account.ts';
@@ -130,4 +132,16 @@ void t.test('ServiceAccount refuses invalid pods', async (t) => {
   for (const [title, object, account, message] of refused) {
     await t.rejects(admitted(object, account), { message, code: 403 }, title);
   }
+});
+
+void t.test('ServiceAccount admits a pod soon after a new namespace gets its default account', async (t) => {
+  const clock = new TestClock();
+  const accounts = new FakeStore();
+  const request = admissionRequest('pods', pod());
+  void admit(serviceAccountAdmission(accounts, clock), request);
+  await setImmediate();
+  await accounts.ensure('', 'serviceaccounts', { metadata: { name: 'default', namespace: 'default' } });
+  clock.advance(10);
+  await setImmediate();
+  t.equal((request.object as Pod).spec?.volumes?.length, 1);
 });

@@ -1,4 +1,4 @@
-import { sleep, systemClock } from '../../../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { podReferences } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod, ServiceAccount, Volume } from '../../../api/types/core-v1.ts';
@@ -18,8 +18,9 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 const tokenSeconds = 3607;
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
 /** how many times we look up a namespace's default account, which a controller may not have created yet */
-const defaultTriesMax = 10;
-const retryMs = 150;
+const defaultTriesMax = 24;
+/** Each wait is this much longer than the previous one. Together they take 1.4 s. */
+const retryStepMs = 5;
 
 const accessVolume = (name: string): Volume => ({
   name,
@@ -115,8 +116,10 @@ class ServiceAccountAdmission implements AdmissionPlugin {
   readonly name = 'ServiceAccount';
   readonly resources = ['pods'];
   readonly #store: ObjectStore;
+  readonly #clock: Clock;
 
-  constructor(store: ObjectStore) {
+  constructor(store: ObjectStore, clock: Clock) {
+    this.#clock = clock;
     this.#store = store;
   }
 
@@ -166,11 +169,12 @@ class ServiceAccountAdmission implements AdmissionPlugin {
       const found = await this.#store.get('', 'serviceaccounts', request.namespace, name);
       if (found !== undefined) return found;
       if (name !== accountDefault || attempt === defaultTriesMax) break;
-      await sleep(retryMs, systemClock);
+      await sleep(attempt * retryStepMs, this.#clock);
     }
     const key = `${request.namespace}/${name}`;
     throw refusal(request, `error looking up service account ${key}: serviceaccount "${name}" not found`);
   }
 }
 
-export const serviceAccountAdmission = (store: ObjectStore): AdmissionPlugin => new ServiceAccountAdmission(store);
+export const serviceAccountAdmission = (store: ObjectStore, clock: Clock = systemClock): AdmissionPlugin =>
+  new ServiceAccountAdmission(store, clock);
