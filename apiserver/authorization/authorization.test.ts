@@ -7,6 +7,7 @@ import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts'
 import { createAuth } from '../auth.ts';
 import { forbidden } from './authorization-stage.ts';
 import { bootstrapObjects } from './bootstrap-policy.ts';
+import { StoredPolicySource } from './policy-reader.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
 const user = (name: string, ...groups: string[]): User => ({ name, groups: [...groups, 'system:authenticated'] });
@@ -415,4 +416,25 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
     code: 404,
     message: `clusterroles.${rbac} "nope" not found`,
   });
+});
+
+void t.test('RBAC reads unrelated roles only after a role has changed', async (t) => {
+  const store = await seededStore();
+  let reads = 0;
+  await store.ensure(rbac, 'clusterroles', {
+    get metadata() {
+      reads++;
+      return { name: 'unrelated' };
+    },
+  });
+  const policy = new StoredPolicySource(store);
+  const before = (await policy.current().clusterRoleRules('view')) ?? [];
+  reads = 0;
+  await policy.current().clusterRoleRules('view');
+  t.equal(reads, 0);
+
+  const rules = [{ verbs: ['get'], apiGroups: ['example.com'], resources: ['widgets'] }];
+  const labels = { [`${rbac}/aggregate-to-view`]: 'true' };
+  await store.ensure(rbac, 'clusterroles', { metadata: { name: 'widgets', labels }, rules });
+  t.strictSame(await policy.current().clusterRoleRules('view'), [...before, ...rules]);
 });

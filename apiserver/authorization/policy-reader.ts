@@ -1,5 +1,6 @@
+import { memoizedByObject } from '../../base/memoized.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
-import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding } from '../../api/types/rbac-v1.ts';
+import type { ClusterRole, ClusterRoleBinding, PolicyRule, RoleBinding } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { bootstrapObjects, lastBinding } from './bootstrap-policy.ts';
@@ -25,9 +26,6 @@ const bootstrapOf = (kind: string, namespace?: string): KubeObject[] =>
     (object) => object.kind === kind && (namespace === undefined || object.metadata?.namespace === namespace),
   );
 
-const indexOf = <T extends { metadata?: { name?: string } }>(objects: readonly unknown[]): Map<string, T> =>
-  new Map((objects as readonly T[]).map((object) => [object.metadata?.name ?? '', object]));
-
 function rulesOf(role: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
   const own = role.rules ?? [];
   const selectors = role.aggregationRule?.clusterRoleSelectors ?? [];
@@ -40,11 +38,21 @@ function rulesOf(role: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
   return [...own, ...selected.flatMap((other) => other.rules ?? [])];
 }
 
+/** Returns a lookup of rules by role name. The store returns the same list until a role changes. */
+const rulesByName = memoizedByObject((list: readonly unknown[]) => {
+  const roles = list as readonly ClusterRole[];
+  const byName = new Map(roles.map((role) => [role.metadata?.name, role]));
+  const rulesOfRole = memoizedByObject((role: ClusterRole) => rulesOf(role, roles));
+  return (name: string): readonly PolicyRule[] | undefined => {
+    const role = byName.get(name);
+    return role && rulesOfRole(role);
+  };
+});
+
 /** Serves one authorization decision, and caches each list of roles or bindings that it reads. */
 class StoredPolicy implements PolicyReader {
   readonly #read: (resource: string, kind: string, namespace?: string) => Promise<readonly unknown[]>;
   readonly #lists = new Map<string, Promise<readonly unknown[]>>();
-  #clusterRoles: Promise<Map<string, ClusterRole>> | undefined;
 
   constructor(read: (resource: string, kind: string, namespace?: string) => Promise<readonly unknown[]>) {
     this.#read = read;
@@ -59,15 +67,11 @@ class StoredPolicy implements PolicyReader {
   }
 
   async clusterRoleRules(name: string): Promise<readonly PolicyRule[] | undefined> {
-    this.#clusterRoles ??= this.#list('clusterroles', 'ClusterRole').then((all) => indexOf<ClusterRole>(all));
-    const roles = await this.#clusterRoles;
-    const role = roles.get(name);
-    return role === undefined ? undefined : rulesOf(role, roles.values());
+    return rulesByName(await this.#list('clusterroles', 'ClusterRole'))(name);
   }
 
   async roleRules(namespace: string, name: string): Promise<readonly PolicyRule[] | undefined> {
-    const role = indexOf<Role>(await this.#list('roles', 'Role', namespace)).get(name);
-    return role === undefined ? undefined : (role.rules ?? []);
+    return rulesByName(await this.#list('roles', 'Role', namespace))(name);
   }
 
   #list(resource: string, kind: string, namespace?: string): Promise<readonly unknown[]> {
