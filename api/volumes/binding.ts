@@ -1,3 +1,4 @@
+import { memoized } from '../../base/memoized.ts';
 import { matcherOfSelector } from '../meta/labels.ts';
 import { compareQuantities, parseQuantity, zeroQuantity } from '../meta/quantity.ts';
 import type { Quantity } from '../meta/quantity.ts';
@@ -33,7 +34,10 @@ export function isVolumeFor({ spec }: PersistentVolume, { metadata }: Persistent
 export const isVolumeReachable = ({ spec }: PersistentVolume, node: Node): boolean =>
   spec?.nodeAffinity?.required === undefined || nodeMatchesSelector(node, spec.nodeAffinity.required);
 
-const quantityOf = (text: string | undefined): Quantity => (text === undefined ? zeroQuantity : parseQuantity(text));
+/** Cached, because each claim is compared with all volumes. */
+const quantityOf = memoized(256, (text: string | undefined) =>
+  text === undefined ? zeroQuantity : parseQuantity(text),
+);
 const sizeOf = ({ spec }: PersistentVolume): Quantity => quantityOf(spec?.capacity?.['storage']);
 const modeCountOf = ({ spec }: PersistentVolume): number => spec?.accessModes?.length ?? 0;
 
