@@ -145,7 +145,7 @@ async function checkOnMainThread(
   { current, stored }: PreviousObject,
 ): Promise<KubeObject> {
   const complete = normalized(entry, object, current);
-  bumpGeneration(entry, complete, current, subresource, services.features);
+  bumpGeneration(entry, complete, current, subresource, services.features, stored);
   const found = await entry.checkChange?.(complete, stored, subresource, machineTimeMs(services.clock));
   validateChange(entry, complete, current, subresource, services.features, found);
   return complete;

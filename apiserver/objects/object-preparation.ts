@@ -14,6 +14,7 @@ import { newBadRequest, newConflict } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectPlace } from './object-write.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
+import { toStored } from './stored-version.ts';
 import type { WriteContext } from '../../api/kinds/write-context.ts';
 import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
 
@@ -156,15 +157,17 @@ export function bumpGeneration(
   old: KubeObject,
   subresource: string,
   features: Features,
+  stored = toStored(entry, old),
 ): void {
   const { generationOf } = entry;
   if (generationOf === undefined || !hasGeneration(entry, features) || object.metadata === undefined) return;
   // a status update never increases the generation, even if it changes annotations that `generationOf` lists
   if (subresourceFields[subresource] === 'status') return;
+  // paths are compared in the stored version, because autoscaling/v1 keeps a part of the spec in annotations
   const changed =
     generationOf === 'all'
       ? !deepEqual(withoutMetadata(object), withoutMetadata(old))
-      : generationOf.some((path) => !specEqual(valueAt(object, path), valueAt(old, path)));
+      : generationOf.some((path) => !specEqual(valueAt(toStored(entry, object, stored), path), valueAt(stored, path)));
   if (changed) object.metadata.generation = (old.metadata?.generation ?? 0) + 1;
 }
 

@@ -28,7 +28,8 @@ export const autoscalingGroup: KindGroup = {
     v1.create('v1 with utilization', { spec: { ...base.spec, targetCPUUtilizationPercentage: 70, minReplicas: 2 } }),
     v2.get('v1 as v2', 'v1'),
     v2.get('v1 with utilization as v2', 'v1-with-utilization'),
-    v1.put('v2 full written back as v1', 'v2 full as v1', { 'metadata.name': 'v2-full', 'metadata.labels': { a: 'b' } }),
+    { ...v1.put('v2 full written back as v1', 'v2 full as v1', { 'metadata.labels': { a: 'b' } }), path: v1.get('', 'v2-full').path },
+    v2.get('v2 full after a write as v1', 'v2-full'),
     ...v2.creates(base, {
       'v2: no maximum': { 'spec.maxReplicas': 0 },
       'v2: negative maximum': { 'spec.maxReplicas': -1 },

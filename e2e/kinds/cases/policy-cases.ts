@@ -31,7 +31,7 @@ export const policyGroup: KindGroup = {
       'budget unknown policy': { 'spec.unhealthyPodEvictionPolicy': 'X' },
       'budget of a bad selector': { 'spec.selector': { matchLabels: { 'a b': 'c d' } } },
     }), // prettier-ignore
-    budgets.put('budget changes', 'budget', { 'spec.minAvailable': 2 }),
+    budgets.put('budget update without a resourceVersion', 'budget', { 'spec.minAvailable': 2 }),
     budgets.patch('budget is patched', 'budget', { spec: { minAvailable: 3 } }),
     budgets.patch('budget status negative', 'budget', { status: { currentHealthy: -1, expectedPods: -2 } }, 'status'),
     budgets.patch('budget status bad condition', 'budget', { status: { conditions: [{ type: 'a b', status: 'X' }] } }, 'status'),

@@ -115,7 +115,7 @@ export const storageGroup: KindGroup = {
       'claim: class is added': { 'spec.volumeName': 'v', 'spec.storageClassName': 's' },
       'claim: volume changes': { 'spec.volumeName': 'w', 'spec.storageClassName': 's' },
     }),
-    claims.put('claim: is bound', 'claim: class is added', { 'metadata.name': 'claim' }, 'status'),
+    claims.put('claim: is bound', 'claim', { 'status.phase': 'Bound' }, 'status'),
     claims.patch('claim: status', 'claim', { status: { phase: 'Bound', capacity: { storage: '1Gi' } } }, 'status'),
     claims.patch('claim: status negative', 'claim', { status: { capacity: { storage: '-1' } } }, 'status'),
     claims.patch(

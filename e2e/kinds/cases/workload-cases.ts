@@ -175,7 +175,7 @@ export const workloadGroup: KindGroup = {
     controllers.patch('controller scales', 'controller', { spec: { replicas: 4 } }, 'scale'),
     controllers.table('controllers as a table'),
     controllers.delete('controller is deleted', 'controller'),
-    controllers.delete('controller is deleted with background propagation', 'controller-name-with-a-dot', {
+    controllers.delete('controller is deleted with background propagation', 'a.b', {
       propagationPolicy: 'Background',
     }),
     templates.create('template', { template }),
