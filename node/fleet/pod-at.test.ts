@@ -112,6 +112,8 @@ void t.test('podAfterStop ends a pod with SIGTERM, or with SIGKILL when its grac
   t.strictSame(ends(''), [1000, 143, 'Failed']);
   t.strictSame(ends('term=0 stop-after=2s'), [3000, 0, 'Succeeded']);
   t.strictSame(ends('term=ignore'), [31_000, 137, 'Failed']);
+  t.strictSame(ends('term=ignore exit=0 after=5s'), [5000, 0, 'Succeeded'], 'it finishes within the grace period');
+  t.strictSame(ends('term=ignore exit=0 after=60s'), [31_000, 137, 'Failed']);
   t.end();
 });
 

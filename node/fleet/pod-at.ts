@@ -186,9 +186,12 @@ export function podAfterStop(
   const ends = observed.containers.map((container) => {
     if (container.state !== containerState.running) return container;
     const definition = all.find(({ name }) => name === container.metadata.name);
-    const { termCode, termAfterMs } = definition ? processOf(pod, definition) : { termCode: undefined, termAfterMs: 0 };
+    const { exit, termCode, termAfterMs = 0 }: Partial<SimulatedProcess> = definition ? processOf(pod, definition) : {};
     const obeys = termCode !== undefined && toldMs + termAfterMs <= killedMs;
     const endMs = obeys ? toldMs + termAfterMs : killedMs;
+    const ownEndMs = Math.round(container.startedAt / 1e6) + (exit?.afterMs ?? Infinity);
+    if (exit !== undefined && ownEndMs <= endMs)
+      return { ...container, state: containerState.exited, finishedAt: ownEndMs * 1e6, exitCode: exit.code };
     return {
       ...container,
       state: containerState.exited,
