@@ -27,6 +27,9 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
   'a condition of an earlier generation': ['Old', 'Old is True for generation 1, but the object is at generation 2'],
   'a partial object that matches': [{ spec: { template: { spec: { containers: [{ name: 'log' }] } } } }, undefined],
   'an absent field': [{ metadata: { deletionTimestamp: null } }, undefined],
+  'an absent label, if no label is left': [{ metadata: { labels: { paused: null } } }, undefined],
+  'a wanted label, if there is none': [{ metadata: { labels: { paused: null, app: 'web' } } }, /is absent/],
+  'any labels, if there are none': [{ metadata: { labels: {} } }, 'metadata.labels is absent, expected {}'],
   'fields that differ': [
     { status: { readyReplicas: 3, phase: 'Up' }, spec: { replicas: null } },
     'status.readyReplicas is 1, expected 3\nstatus.phase is absent, expected "Up"\nspec.replicas is 3, expected none',

@@ -10,6 +10,9 @@ function textOf(value: unknown): string {
 const secretPaths = /^(data|stringData|metadata$|metadata\.annotations($|.*last-applied-configuration))/;
 const hiddenText = (value: unknown): string => (value === undefined ? 'absent' : '(hidden)');
 
+/** The API omits these maps once their last key is removed. */
+const omittedMaps = /(^data|metadata\.(labels|annotations))$/;
+
 const nameOf = (path: string, field: string): string => {
   if (!/^[\w-]+$/.test(field)) return `${path}[${JSON.stringify(field)}]`;
   return path === '' ? field : `${path}.${field}`;
@@ -32,6 +35,9 @@ export function differences(actual: unknown, expected: unknown, path = '', isSec
     return actual === undefined || actual === null ? [] : [`${path} is ${shown(actual)}, expected none`];
   }
   if (expected instanceof Date && typeof actual === 'string' && Date.parse(actual) === expected.getTime()) return [];
+  if (actual === undefined && omittedMaps.test(path) && isObject(expected) && Object.keys(expected).length > 0) {
+    if (differences({}, expected).length === 0) return [];
+  }
   if (isObject(expected) && isObject(actual)) {
     return Object.entries(expected).flatMap(([field, value]) =>
       differences(actual[field], value, nameOf(path, field), isSecret),
