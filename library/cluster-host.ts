@@ -70,7 +70,7 @@ export class ClusterHost {
   }
 
   async end(): Promise<void> {
-    this.#isStopped = this.#process.connected;
+    this.#isStopped ||= this.#process.connected;
     this.#process.ref();
     if (this.#process.connected) this.#process.disconnect();
     await this.#ended;
@@ -79,7 +79,7 @@ export class ClusterHost {
   #settle({ id, value, error, isUserError, refusal }: Answer): void {
     const waiting = this.#waiting.get(id);
     this.#waiting.delete(id);
-    if (this.#waiting.size === 0) {
+    if (this.#waiting.size === 0 && !this.#isStopped) {
       this.#process.unref();
       this.#process.channel?.unref();
     }

@@ -109,3 +109,7 @@ void t.test('missing() hides the values of a Secret, but not its other fields', 
   ]);
   t.equal(await missing(secret, { data: null }), 'data is (hidden), expected none');
 });
+
+void t.test('`conditions: null`, as Go writes a nil list, counts as no conditions', async (t) => {
+  t.equal(await missing({ status: { conditions: null } }, 'Ready'), 'it has no condition Ready');
+});

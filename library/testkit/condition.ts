@@ -29,7 +29,7 @@ function conditionText({ type, status, reason, message }: StatusCondition): stri
  */
 function missesCondition(object: Conditioned, wanted: string): string | undefined {
   const [type = '', status = 'True'] = wanted.split('=');
-  const { conditions = [], observedGeneration } = object.status ?? {};
+  const conditions = object.status?.conditions ?? [];
   const found = conditions.find((condition) => equalsIgnoringCase(condition.type, type));
   if (found === undefined) {
     const others = conditions.map(({ type }) => type).join(', ');
@@ -37,7 +37,7 @@ function missesCondition(object: Conditioned, wanted: string): string | undefine
   }
   if (!equalsIgnoringCase(found.status, status)) return conditionText(found);
   const generation = object.metadata?.generation ?? 0;
-  const observed = found.observedGeneration ?? observedGeneration ?? generation;
+  const observed = found.observedGeneration ?? object.status?.observedGeneration ?? generation;
   if (observed >= generation) return undefined;
   return `${conditionText(found)} for generation ${observed}, but the object is at generation ${generation}`;
 }

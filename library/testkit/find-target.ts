@@ -60,6 +60,6 @@ export async function findTarget(
   return {
     ref,
     name: metadata.name,
-    namespace: ref.namespaced ? (namespace ?? metadata.namespace ?? 'default') : '',
+    namespace: ref.namespaced ? (namespace ?? (metadata.namespace || 'default')) : '',
   };
 }
