@@ -19,11 +19,11 @@ export function parseIgnored(lines: readonly string[], source: string): Ignored[
     // a path without a kind applies to every kind
     if (path === undefined && /^\.?(spec|status|metadata|data)\./.test(target))
       return parseIgnored([`* ${target}`], source);
-    const [, kind, name = '*'] = /^([\w*]+)(?:\/(.+))?$/.exec(target) ?? [];
+    const [, kind, name = '*'] = /^([\w*]+|[A-Z]\w*(?:\.[a-z\d-]+){2,})(?:\/(.+))?$/.exec(target) ?? [];
     if (kind === undefined || more !== undefined) {
       throw new UserError(`${source}:${index + 1}: write KIND[/NAME] [FIELD], such as "Database status.attempts"`);
     }
-    const id = new RegExp(`^${pattern(kind)} (.+/)?${pattern(name)}$`, 'i');
+    const id = new RegExp(`^${pattern(kind)}(\\.\\S+)? (.+/)?${pattern(name)}$`, 'i');
     return [{ id, ...(path !== undefined && { path: new RegExp(`^${pattern(path.replace(/^\./, ''))}($|[.[])`) }) }];
   });
 }

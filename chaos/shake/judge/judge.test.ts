@@ -202,3 +202,20 @@ void t.test('a custom resource is not judged as the built-in kind of the same na
   t.equal(stateOf([custom('Node')], noNaming, new Set()).size, 1);
   t.strictSame(unhealthy([custom('Pod')]), []);
 });
+
+void t.test('a custom and a built-in object of the same kind and name are judged separately', async (t) => {
+  const builtIn = (owner: string) => object('Service', 'a', { apiVersion: 'v1' }, { labels: { owner } });
+  const custom = (owner: string) => ({ ...builtIn(owner), apiVersion: 'example.test/v1' });
+  const texts = (clean: KubeObject[][], got: KubeObject[], acts: OperatorAction[] = [], rule = ''): string[] => {
+    const runs = clean.map((objects) => runOf(objects));
+    const reference = referenceOf(runs, parseIgnored([rule], 'ignore.txt'));
+    return differencesOf(reference, [{ from: 1, to: 1 }], got, runOf(got, { acts })).map(({ text }) => text);
+  };
+  const clean = ['1', '2'].map((random) => [custom('x'), builtIn(random)]);
+  const wrong = [custom('y'), builtIn('3')];
+  t.strictSame(texts(clean, wrong), ['Service.example.test a has metadata.labels.owner "y" instead of "x"']);
+  for (const rule of ['Service/a metadata.labels', 'Service.example.test/a'])
+    t.strictSame(texts(clean, wrong, [], rule), [], rule);
+  const alone = [custom('x')];
+  t.strictSame(texts([alone, alone], alone, [{ ...deletion, ...namedOf(builtIn('1')) }]), [], 'a harmless deletion');
+});

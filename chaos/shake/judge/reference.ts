@@ -174,7 +174,8 @@ export interface StepRange {
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);
   if (before === undefined || before.has(id) || missed?.has(id) !== true) return false;
-  const isSibling = (other: string): boolean => commonStart(id, other).length > id.lastIndexOf('/') + 1;
+  const nameStart = Math.max(id.indexOf(' '), id.lastIndexOf('/')) + 1;
+  const isSibling = (other: string): boolean => commonStart(id, other).length > nameStart;
   return [...(last?.keys() ?? [])].some((other) => !missed.has(other) && isSibling(other));
 }
 

@@ -1,7 +1,8 @@
+import { allKinds } from '../../../api/kinds/all-kinds.ts';
 import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Named } from '../run.ts';
-import { builtInKindOf, fieldsOf } from './fields.ts';
+import { builtInKindOf, fieldsOf, isCustom } from './fields.ts';
 import type { Fields } from './fields.ts';
 
 /** The objects of a cluster by id. Objects whose generated names have the same prefix share an id. */
@@ -39,14 +40,22 @@ export const isSignificant = (object: KubeObject): boolean =>
     object.metadata?.name ?? '',
   );
 
-export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
-  const { name = '', namespace = '', generateName } = metadata;
+const builtInKinds = new Set(allKinds.map(({ info }) => info.kind));
+
+/** Returns the object's kind. A custom kind named like a built-in one gets its group: `Service.serving.knative.dev`. */
+export function kindOf(object: KubeObject): string {
+  const { apiVersion = '', kind = '' } = object;
+  return isCustom(object) && builtInKinds.has(kind) ? `${kind}.${apiVersion.split('/')[0]}` : kind;
+}
+
+export function namedOf(object: KubeObject): Named {
+  const { name = '', namespace = '', generateName } = object.metadata ?? {};
   // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
   // mask timestamps in names, because two parallel runs may get the same one, and the name would then seem fixed
   return {
-    kind,
+    kind: kindOf(object),
     namespace,
     name: (isGenerated ? `${prefix}*` : name).replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*'),
   };

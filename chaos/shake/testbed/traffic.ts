@@ -1,7 +1,7 @@
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
 import { allKinds } from '../../../api/kinds/all-kinds.ts';
 import type { KubeObject } from '../../../client/types.ts';
-import { isLock, namedOf } from '../judge/state.ts';
+import { isLock, kindOf, namedOf } from '../judge/state.ts';
 import type { OperatorAction, Named, Write } from '../run.ts';
 import type { Step } from '../steps.ts';
 import { deletersOf, isDeletion } from './deleters.ts';
@@ -42,7 +42,7 @@ function isExpected({ verb }: Request['info'], code: number, message: string): b
 }
 
 function actOf({ before, after, paths }: Change, isOperators: boolean): OperatorAction['what'] | undefined {
-  const { kind } = after ?? before ?? {};
+  const kind = kindOf(after ?? before ?? {});
   if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
   const isDeleted = isDeletion({ before, after });
   // ignore deletions of objects with generated names (which end in `*`): removing a surplus one is harmless
@@ -189,7 +189,7 @@ export class Traffic {
     if (first === undefined) return { answer, hasChanged: false };
     // if the object is gone, this update has deleted it by removing its last finalizer
     const paths = first.after === undefined ? ['metadata.finalizers'] : first.paths;
-    this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths });
+    this.writes.push({ ...attempt, kind: kindOf(first.after ?? first.before!), paths });
     return { answer, hasChanged: true };
   }
 
