@@ -219,3 +219,14 @@ void t.test('a custom and a built-in object of the same kind and name are judged
   const alone = [custom('x')];
   t.strictSame(texts([alone, alone], alone, [{ ...deletion, ...namedOf(builtIn('1')) }]), [], 'a harmless deletion');
 });
+
+void t.test('a new value in a Secret is accepted if its field is ignored', async (t) => {
+  const count = (rule: string): number => {
+    const reference = referenceOf([runOf([secret('x')]), runOf([secret('y')])], parseIgnored([rule], 'ignore.txt'));
+    const got = [secret('z')];
+    const run = runOf(got, { acts: [{ ...deletion, what: 'rekeyed' }] });
+    return differencesOf(reference, [{ from: 1, to: 1 }], got, run).length;
+  };
+  t.equal(count('Secret/a data.other'), 1);
+  t.equal(count('Secret/a data.password'), 0);
+});

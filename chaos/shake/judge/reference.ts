@@ -153,7 +153,9 @@ function actDifferences(
     const { what } = found[0]!;
     const id = idOf(found[0]!, reference.naming);
     const most = Math.max(...usual.map((one) => one.get(symptom)?.length ?? 0));
-    const isRandom = [...reference.chance.keys()].some((key) => key.startsWith(`${id} data.`));
+    const isRandom = [...reference.chance.keys()].some(
+      (key) => key.startsWith(`${id} data.`) && !isIgnored(reference.ignored, id, key.slice(id.length + 1)),
+    );
     const isHarmful = { created: true, deleted: wanted.has(id), rekeyed: most === 0 && isRandom }[what];
     if (found.length <= most || !isHarmful || isIgnored(reference.ignored, id)) return [];
     const text = what === 'deleted' && most > 0 ? 'is deleted more often than without the fault' : actTexts[what];
