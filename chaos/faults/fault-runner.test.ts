@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import type { Run } from '../run.ts';
@@ -45,4 +46,31 @@ void t.test('each required fault lasts its duration once, whenever the command e
 void t.test('a fault that the run does not need ends with the command, and has a note', async (t) => {
   const [record] = await recordsOf('order: random\nfaults: [{fault: pause, duration: 1h}]', 'failover', 1);
   t.match(record?.note, /^pause was cut short after [\d.]+ s of 3600 s$/);
+});
+
+void t.test('an interruption ends a node fault even if the API does not answer', async (t) => {
+  const scenario = parseScenario('faults: [{fault: node-pause, target: node-1, duration: 0s}]', 'my.yaml', '.');
+  const interruption = new AbortController();
+  const { signal } = interruption;
+  const events: string[] = [];
+  const list = async (): Promise<object> => {
+    if (events.includes('pause')) {
+      interruption.abort();
+      await setImmediate();
+      events.push('answer');
+    }
+    return { items: [] };
+  };
+  const cluster = {
+    names: [],
+    nodeNames: ['node-1'],
+    layout: { config: { timeouts: {} } },
+    pause: async () => events.push('pause'),
+    resume: async () => events.push('resume'),
+  };
+  const client = { resource: () => ({ list }) };
+  const run = { scenario, cluster, client, sampler: {}, signal, nowMs: () => 0, tell: () => {} };
+  const runner = new FaultRunner(run as unknown as Run, { required: [], signal });
+  await runner.run(planFaults(scenario, 1, seededRandom(1)), 0, Infinity);
+  t.strictSame(events.slice(0, 2), ['pause', 'resume']);
 });

@@ -1,3 +1,4 @@
+import { unlessAborted } from '../../base/abort.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Run } from '../run.ts';
 import { pause, secondsText, until } from '../waits.ts';
@@ -164,7 +165,8 @@ export class FaultRunner {
       const isCut = signal.aborted && lastedMs < durationMs;
       const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
       // do not prolong the fault after an interruption, because only a few seconds are left to heal it
-      const lingered = this.#run.signal.aborted ? undefined : await injected.linger?.();
+      const lingering = this.#run.signal.aborted ? undefined : injected.linger?.();
+      const lingered = lingering && (await unlessAborted(lingering, this.#run.signal).catch(() => undefined));
       const note = [cut, lingered].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);
       const problem = await injected.heal();
