@@ -279,3 +279,24 @@ void t.test('a reference to a kind of another API group does not mean the well-k
     t.equal(problem?.cause.level, 'bad');
   }
 });
+
+void t.test('the Service of any workload that is scaled to 0 gets only a note', async (t) => {
+  const spec = { replicas: 0, template: { metadata: { labels }, spec: { containers: [main] } } };
+  const rollout = (spec: object) => objectOf('argoproj.io/v1alpha1/Rollout', 'web', { spec });
+  const set = objectOf('apps/v1/ReplicaSet', 'web-1', { metadata: ownedBy('Rollout', 'web'), spec });
+  const definition = objectOf('apiextensions.k8s.io/v1/CustomResourceDefinition', 'rollouts.argoproj.io');
+  const said = async (...objects: AnyObject[]) => {
+    const problems = await problemsIn([service(), definition, ...objects]);
+    const cause = problems.find(({ subject }) => subject.kind === 'services')?.cause;
+    return `${cause?.level}: ${cause?.what}`;
+  };
+  const idle = (kind: string) => `good: has no endpoints: the ${kind} web is scaled to 0`;
+  t.equal(await said(rollout(spec)), idle('Rollout'));
+  t.equal(await said(rollout({ replicas: 0, template: null }), set), idle('Rollout'));
+  t.equal(await said(objectOf('v1/ReplicationController', 'web', { spec })), idle('ReplicationController'));
+  t.equal(await said(objectOf('apps/v1/ReplicaSet', 'web', { spec })), idle('ReplicaSet'));
+
+  const broken = 'bad: has no endpoints: its selector matches no pod';
+  t.equal(await said(rollout({ replicas: 1 }), set), broken, 'only an old ReplicaSet matches');
+  t.equal(await said(rollout({ replicas: 0, template: { metadata: { labels: null } } })), broken);
+});

@@ -9,7 +9,16 @@ import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, guess, lastEvent, note, suspicion, downgradeToNote, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, listOf, missingCause, nameOf, namespaceOf, abbreviatedList, uidOf } from './cluster-view.ts';
+import {
+  firstCause,
+  kindIds,
+  listOf,
+  missingCause,
+  nameOf,
+  namespaceOf,
+  abbreviatedList,
+  uidOf,
+} from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { blockedCause } from './network-policies.ts';
 import type { PodPort } from './network-policies.ts';
@@ -38,14 +47,32 @@ export function nearMiss(selector: LabelMatcher, namespace: string, cluster: Clu
     : `${start} Such pods run in ${namespaceOf(elsewhere)}, but a selector matches only in its own namespace.`;
 }
 
+/**
+ * Returns the workloads of other kinds than `workloadKinds` that are scaled to 0. The selector may match the template
+ * of one of their ReplicaSets instead of their own: an Argo Rollout adds a label there.
+ */
+function otherIdleWorkloads(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
+  const matches = (workload: AnyObject): boolean =>
+    selector.matches((workload as Deployment).spec?.template?.metadata?.labels ?? {});
+  const sets = listOf(cluster, kindIds.ReplicaSet, namespace).filter(matches);
+  const owners = new Set(sets.flatMap(({ metadata }) => metadata?.ownerReferences ?? []).map(({ uid }) => uid));
+  const customKinds = cluster.links('customresourcedefinitions.apiextensions.k8s.io', '').map(({ name }) => name);
+  return [kindIds.ReplicationController, ...customKinds]
+    .flatMap((kind) => listOf(cluster, kind, namespace))
+    .concat(sets.filter(({ metadata }) => metadata?.ownerReferences === undefined))
+    .filter((each) => each.spec?.['replicas'] === 0 && (matches(each) || owners.has(uidOf(each))));
+}
+
 /** Returns the workloads whose pod template matches the selector. */
-export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] =>
-  workloadKinds
+export function workloadsOf(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
+  const workloads = workloadKinds
     .flatMap((kind) => listOf(cluster, kind, namespace))
     .filter((workload) => {
       const { spec } = (workload as CronJob).spec?.jobTemplate ?? (workload as Deployment);
       return selector.matches(spec?.template?.metadata?.labels);
     });
+  return workloads.length > 0 ? workloads : otherIdleWorkloads(selector, namespace, cluster);
+}
 
 /** Matches label keys such as `role` or `leader`. Operators move these between pods, so at times no pod has one. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
