@@ -300,3 +300,13 @@ void t.test('the Service of any workload that is scaled to 0 gets only a note', 
   t.equal(await said(rollout({ replicas: 1 }), set), broken, 'only an old ReplicaSet matches');
   t.equal(await said(rollout({ replicas: 0, template: { metadata: { labels: null } } })), broken);
 });
+
+void t.test('a custom resource whose condition time is no timestamp is broken since its creation', async (t) => {
+  const shops = [1_767_268_000, { seconds: 1_767_268_000 }, 'unknown'].map((lastTransitionTime, i) =>
+    objectOf('example.com/v1/Shop', `shop-${i}`, { status: condition('Ready', 'False', { lastTransitionTime }) }),
+  );
+  t.strictSame(
+    (await problemsIn(shops)).map(({ since }) => since),
+    shops.map(() => ago(3600)),
+  );
+});
