@@ -1,3 +1,4 @@
+import { isObject } from '../../base/json-object.ts';
 import { isGuess } from './causes/cause.ts';
 import type { Cause, EventNote } from './causes/cause.ts';
 import type { Mistake } from './mistakes/suspect.ts';
@@ -49,7 +50,7 @@ export interface Evidence {
  * like.
  */
 export function fieldInTemplate(owner: AnyObject | undefined, field: string | undefined): string | undefined {
-  if (field === undefined || owner?.spec === undefined) return undefined;
+  if (field === undefined || owner === undefined || !isObject(owner.spec)) return undefined;
   const claims = owner.spec['volumeClaimTemplates'];
   const [, index, rest] = /^spec\.volumes\.(\d+)(.*)/.exec(field) ?? [];
   if (Array.isArray(claims) && index !== undefined) {

@@ -493,3 +493,7 @@ void t.test('a terminating claim names the workload that mounts it, even if its 
   const [problem] = await problemsIn([...pods, objectOf('v1/PersistentVolumeClaim', 'data-1', { metadata })]);
   t.equal(problem?.cause.why, 'It is kept while pods mount it: db-1.');
 });
+
+void t.test('fieldInTemplate finds no template in a custom resource whose spec is null', async (t) => {
+  t.equal(fieldInTemplate({ spec: null as never }, 'spec.containers.0.image'), undefined);
+});
