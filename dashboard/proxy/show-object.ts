@@ -5,6 +5,7 @@ import { endpointSlices } from '../../client/resources.ts';
 import { briefOf } from '../../diagnosis/model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
 import { networkTables } from '../model/network-tables.ts';
+import { conditionsOf } from '../../diagnosis/model/object.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
 import { levelRanks } from '../../diagnosis/model/state-words.ts';
@@ -74,7 +75,6 @@ const missing: ObjectView = {
 /** Returns the part of the view that depends only on the object itself. */
 function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRequest): ObjectView {
   const { uid = '', creationTimestamp, labels = {} } = object.metadata ?? {};
-  const conditions = object.status?.conditions;
   return {
     ...missing,
     link: { kind, namespace, name, uid },
@@ -84,7 +84,7 @@ function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRe
     labels,
     facts: factsOf(object),
     containers: containersOf(object),
-    conditions: Array.isArray(conditions) ? conditions : [],
+    conditions: conditionsOf(object),
   };
 }
 

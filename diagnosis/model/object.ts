@@ -1,4 +1,5 @@
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
+import { isObject } from '../../base/json-object.ts';
 
 export interface Condition {
   readonly type: string;
@@ -25,12 +26,24 @@ export interface ObjectLink {
   readonly uid: string;
 }
 
-export const conditionOf = (object: AnyObject, type: string): Condition | undefined => {
-  const conditions = object.status?.conditions;
-  return Array.isArray(conditions)
-    ? (conditions as readonly (Condition | null)[]).find((each): each is Condition => each?.type === type)
-    : undefined;
-};
+const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+
+/** Returns the object's conditions. Those of a custom resource may have any shape, so malformed parts are left out. */
+export function conditionsOf(object: AnyObject): Condition[] {
+  const conditions: unknown = object.status?.conditions;
+  return (Array.isArray(conditions) ? conditions : [])
+    .filter(isObject)
+    .map(({ type, status, reason, message, lastTransitionTime }) => ({
+      type: textOf(type) ?? '',
+      status: typeof status === 'boolean' ? (status ? 'True' : 'False') : (textOf(status) ?? ''),
+      reason: textOf(reason),
+      message: textOf(message),
+      lastTransitionTime: textOf(lastTransitionTime),
+    }));
+}
+
+export const conditionOf = (object: AnyObject, type: string): Condition | undefined =>
+  conditionsOf(object).find((each) => each.type === type);
 
 /** Returns the object's API group; '' for the core group. */
 export const groupOf = ({ apiVersion = '' }: AnyObject): string =>

@@ -39,6 +39,7 @@ export const eventOf = (uid: string, reason: string, message: string, type = 'Wa
 
 export function idOf(object: AnyObject): string {
   const plural = `${object.kind?.toLowerCase()}s`.replace(/ys$/, 'ies').replace(/sss$/, 'sses');
+  if (groupOf(object) === 'example.com') return kindId(plural, 'example.com');
   return kindIds[object.kind as keyof typeof kindIds] ?? kindId(plural, groupOf(object));
 }
 

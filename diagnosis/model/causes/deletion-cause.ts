@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
-import { conditionOf, groupOf } from '../object.ts';
+import { conditionOf, conditionsOf, groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, guess, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
@@ -94,10 +94,8 @@ export function deletionCause(object: AnyObject, cluster: ClusterView): Cause | 
   }
   if (lateMs < deletionMsMax) return undefined;
   if (finalizers.length > 0) return finalizerCause(object, finalizers, cluster);
-  if (object.kind === 'Pod') return podCause(object as Pod, lateMs, cluster);
-  const reasons = (object.status?.conditions ?? []).filter(
-    ({ status, type }) => status === 'True' && type.startsWith('Namespace'),
-  );
+  if (object.kind === 'Pod' && groupOf(object) === '') return podCause(object as Pod, lateMs, cluster);
+  const reasons = conditionsOf(object).filter(({ status, type }) => status === 'True' && type.startsWith('Namespace'));
   const why = reasons.map(({ message }) => `${message}.`).join(' ') || `It was deleted ${ageText(lateMs)} ago.`;
   return bad(
     `${effect}: something in it remains`,

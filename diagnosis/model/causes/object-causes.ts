@@ -77,9 +77,8 @@ export function needsCheck(object: AnyObject): boolean {
 export function brokenSince(object: AnyObject): string {
   const { deletionTimestamp, creationTimestamp, managedFields = [] } = object.metadata ?? {};
   const written = managedFields.filter(({ subresource }) => subresource !== 'status').map(({ time }) => time ?? '');
-  // a custom resource may have any value here
-  const reported: unknown = faultyCondition(object)?.lastTransitionTime;
-  const changed = typeof reported === 'string' && Date.parse(reported) > 0 ? reported : undefined;
+  const reported = faultyCondition(object)?.lastTransitionTime ?? '';
+  const changed = Date.parse(reported) > 0 ? reported : undefined;
   return deletionTimestamp ?? changed ?? written.sort().at(-1) ?? creationTimestamp ?? '';
 }
 
