@@ -36,7 +36,7 @@ const notReadyIn = (all: readonly Pod[]): string[] =>
     .slice(0, statesMax)
     .map(stateOf);
 
-/** Returns the latest warnings about these pods and their owners, such as a failed probe or a failed pod creation. */
+/** Returns the latest warnings about the unready or terminating pods, and about the owners of all the pods. */
 async function warningsAbout({ client }: Run, namespace: string, all: readonly Pod[]): Promise<string[]> {
   const uids = new Set(
     all

@@ -30,7 +30,7 @@ import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
 import { replicaHealer } from './replica-healer.ts';
-import { startLogRotation } from './log-bound.ts';
+import { startLogRotation } from './log-rotation.ts';
 import { projectGuard } from './project-guard.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';

@@ -13,7 +13,7 @@ import { routerName, clusterDomain } from '../state/layout/layout.ts';
 import { latestLayout, loadState } from '../state/layout/state.ts';
 import { relayMetrics } from './monitoring/relay-metrics.ts';
 import { renewedPair } from '../state/pki/renewed-pair.ts';
-import { startLogRotation } from './log-bound.ts';
+import { startLogRotation } from './log-rotation.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import { logFileOf } from '../processes/processes.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';

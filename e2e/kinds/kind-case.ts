@@ -111,7 +111,7 @@ export class ResourceCases {
 
   /**
    * Takes the object that an earlier case returned, applies `changes`, and PUTs it. `of` is the title of that case. The
-   * body omits the resource version, so the update is unconditional.
+   * body omits the resource version, so kinds that require one answer 422.
    */
   put(title: string, of: string, changes: Changes, subresource = ''): KindCase {
     return {

@@ -27,7 +27,7 @@ const attemptTimeoutMs = 2_000;
 const namespace = 'default';
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
 
-/** Repeats `step`. Each step is one acknowledged write, possibly after several attempts. */
+/** Repeats `step`, and adds each step that resolves to `acknowledged`. */
 class Loop {
   readonly acknowledged: Acknowledged[] = [];
   readonly #ended: Promise<void>;

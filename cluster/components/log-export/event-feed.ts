@@ -60,7 +60,7 @@ export function eventLog(event: Event): LogGroup {
 const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
   Number(metadata?.resourceVersion ?? 0);
 
-/** Watches the cluster's events. The export can pause for up to an hour, as the API server keeps them that long. */
+/** Watches the cluster's events. After a pause, it catches up on those that the API server still has. */
 export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;

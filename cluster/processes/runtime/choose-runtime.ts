@@ -63,8 +63,8 @@ const noteFileOf = (node: NodePlace): string => join(node.dir, 'runtime-choice.j
 
 /**
  * Chooses a starting node's runtime, and saves the choice for `up` and `status`. Only the first node gets an external
- * runtime (a CRI socket), because two kubelets would mistake each other's pods for their own. If the node had real
- * containers before, throws instead of simulating them.
+ * runtime (a CRI socket), because two kubelets would mistake each other's pods for their own. If the node last used
+ * the `oci` runtime, throws instead of falling back to simulation.
  */
 export async function runtimeForNode(
   layout: Layout,

@@ -120,8 +120,8 @@ export class PodBinder {
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
       } else {
-        // A conflict means that the pod is already bound, perhaps by an earlier attempt whose response was lost.
-        // The watch will report the binding.
+        // After a conflict, keep the reservations: an earlier attempt whose response was lost may have bound the pod.
+        // The watch will report whether the pod is bound or deleted.
         this.#failed(pod, node, error, isConflict(error));
       }
     }

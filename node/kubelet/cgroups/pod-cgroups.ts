@@ -121,7 +121,7 @@ export class PodCgroups {
   async #set(path: string, limits: CgroupLimits): Promise<void> {
     const { roots, log } = this.#options;
     const wanted = JSON.stringify(limits);
-    // the runtime removes a pod's cgroup together with a sandbox that has failed or ended
+    // check that the cgroup still exists, because the runtime removes it with a sandbox that has failed or ended
     const folders = controllers.flatMap((controller) => roots.folders.get(controller) ?? []);
     if (this.#limits.get(path) === wanted && folders.every((root) => existsSync(join(root, path)))) return;
     this.#limits.set(path, ''); // the limits are unknown until all files are written

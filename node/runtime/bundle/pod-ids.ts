@@ -17,7 +17,7 @@ function onlyRange(kind: string, mappings: readonly IdMapping[] = []): PodIds {
   }
   const { hostId, containerId, length } = mapping;
   if (containerId !== 0 || length < 1)
-    throw refuse(`the mapping of ${kind} must have at least one id and begin with 0`);
+    throw refuse(`the mapping of ${kind} must have at least one id and begin with the container's id 0`);
   return { first: hostId, count: length };
 }
 

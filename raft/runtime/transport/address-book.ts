@@ -1,7 +1,7 @@
 import type { NodeId } from '../../core/types.ts';
 import type { PeerAddress } from '../types.ts';
 
-/** The maximum number of members whose addresses we know only from their own connections to us. */
+/** Once this many peers have advertised URLs, we ignore those of further peers that are not listed as members. */
 const unlistedMax = 32;
 
 /**

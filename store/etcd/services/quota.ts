@@ -29,7 +29,7 @@ async function refuse(context: MemberContext): Promise<never> {
   const { quotaBackendBytes } = context.limits;
   context.log.warn(
     { quotaBackendBytes, sizeBytes: context.machine.state.mvcc.sizeBytes },
-    'the store has exceeded its quota; writes fail until space is freed',
+    'the store has reached its quota; writes fail until space is freed',
   );
   context.space.raisedHere = true;
   await context.proposer.submit({
