@@ -365,3 +365,16 @@ void t.test('an encryption file may have the older kind EncryptionConfig', (t) =
   t.strictSame(warnedFields(flag, { ...validFiles[flag], ...head('EncryptionConfig', 'v1') }), []);
   t.end();
 });
+
+void t.test('an encryption rule for a resource that cannot exist causes a warning', (t) => {
+  const flag = 'encryption-provider-config';
+  const warned = (name: string): unknown[] =>
+    warnedFields(flag, { ...validFiles[flag], resources: [{ resources: [name], providers: [{ aesgcm: cipher }] }] });
+  for (const name of ['secret', 'secrets.v1', 'deployments', 'deployment.apps', '*.core']) {
+    t.strictSame(warned(name), ['resources[0].resources[0]'], name);
+  }
+  for (const name of ['events', 'deployments.apps', 'widgets.example.com', '*.apps', '*.', '*.*']) {
+    t.strictSame(warned(name), [], name);
+  }
+  t.end();
+});

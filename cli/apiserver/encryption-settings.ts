@@ -6,7 +6,7 @@ import type { Log } from '../../base/log.ts';
 import type { AdmitKeys } from '../../cluster/process.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
-import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
+import { fieldWarner, warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const flag = 'encryption-provider-config';
 
@@ -18,7 +18,7 @@ export function encryptionFrom(values: FlagValues, log: Log, admit?: AdmitKeys):
     path,
     parse: (text) => {
       const document = readYamlFile(text);
-      const transformers = readEncryptionConfiguration(document);
+      const transformers = readEncryptionConfiguration(document, fieldWarner(flag, log));
       warnOfUnknownFields(flag, document, encryptionShape, log);
       return transformers;
     },

@@ -2,6 +2,8 @@
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { encryptionShape } from '../../../api/meta/configuration-shapes.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
+import { resources } from '../../../api/schema/resources.ts';
+import type { WarnOfField } from '../../warn-of-unknown-fields.ts';
 import { aesCbc, aesGcm, identity, secretbox, type ValueCipher } from './value-ciphers.ts';
 import { ValueTransformer, type Provider } from './value-transformer.ts';
 
@@ -50,6 +52,12 @@ function nameProblem(name: string): string | undefined {
   if (group === 'extensions') return "'extensions' group has been removed and cannot be used for encryption";
   if (group === '*' && resource !== '*') return 'encrypting the same resource across groups is not supported';
   return undefined;
+}
+
+/** True if the resource is not built in, and no CRD can add it: the group of a CRD must contain a dot. */
+function matchesNothing({ group, resource }: { group: string; resource: string }): boolean {
+  if (group === '*' || group.includes('.')) return false;
+  return !resources.some((each) => each.group === group && (resource === '*' || each.resource === resource));
 }
 
 function overlapErrors(names: readonly string[], at: string): FieldError[] {
@@ -166,7 +174,7 @@ const knownKinds = ['apiserver.config.k8s.io/v1 EncryptionConfiguration', 'v1 En
  * Returns the transformers of a parsed configuration. If it is invalid, throws an Error with the field path and the
  * reason, but never with secrets.
  */
-export function readEncryptionConfiguration(document: unknown): Transformers {
+export function readEncryptionConfiguration(document: unknown, warn?: WarnOfField): Transformers {
   const { apiVersion = '', kind = '', resources: rules = [] } = decodeShape(document, encryptionShape);
   if (!knownKinds.includes(`${apiVersion} ${kind}`)) {
     throw new Error(
@@ -179,9 +187,15 @@ export function readEncryptionConfiguration(document: unknown): Transformers {
       : rules.flatMap((rule, i) => ruleErrors(rule, `resources[${i}]`));
   if (errors.length > 0) throw new Error(aggregateText(errors));
   const providers = new Map<string, Provider[]>();
-  for (const rule of rules as Required<Rule>[]) {
-    for (const name of rule.resources) {
+  for (const [i, rule] of (rules as Required<Rule>[]).entries()) {
+    for (const [j, name] of rule.resources.entries()) {
       const parsed = groupResource(name);
+      if (matchesNothing(parsed)) {
+        warn?.(
+          `resources[${i}].resources[${j}]`,
+          `there is no resource "${name}" to encrypt (use names such as secrets or deployments.apps)`,
+        );
+      }
       for (const wide of [`*.${parsed.group}`, '*.*']) {
         if (providers.has(wide)) throw new Error(`resource "${name}" is masked by earlier rule "${wide}"`);
       }
