@@ -129,3 +129,8 @@ void t.test('`metadata` is that of the object, whatever its strings contain', (t
   }
   t.end();
 });
+
+void t.test('the error for a value that is still encrypted names the missing setting', (t) => {
+  t.throws(() => stored(encoder.encode('k8s:enc:aesgcm:v1:k1:x')), /is encrypted, but --encryption-provider-config/);
+  t.end();
+});

@@ -6,6 +6,7 @@ import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
 import { definitionFromV1beta1 } from '../../api/crd/from-v1beta1.ts';
 import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
 import { gvkOfObject } from '../../api/schema/schema.ts';
+import { isEncrypted } from './encryption/value-ciphers.ts';
 import { UnreadableError, type KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import {
@@ -23,6 +24,11 @@ export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
 /** Decodes a value as kube-apiserver does. It stores some fields without their defaults, and sets them on each read. */
 function decodeOtherFormat(kv: KeyValue): KubeObject {
+  if (isEncrypted(kv.value)) {
+    throw new Error(
+      'the value is encrypted, but --encryption-provider-config is not set or does not list its resource',
+    );
+  }
   if (hasProtobufPrefix(kv.value)) {
     const object: KubeObject = decodeObject(kv.value);
     return applyDefaults(object, gvkOfObject(object));

@@ -198,3 +198,11 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.hasStrict((await other.admin.request('GET', path)).json, { items: [{ metadata: { name: 'fresh' } }] });
   });
 });
+
+void t.test('the error for a value without a provider says which one is missing', (t) => {
+  const read = readEncryptionConfiguration(configuration([['secrets'], gcm(['k1', key(32, 1)])]));
+  const open = (text: string): unknown => transformerFor(read, secrets)?.open(Buffer.from(text), at);
+  t.throws(() => open('{}'), /the provider identity is not configured/);
+  t.throws(() => open('k8s:enc:aescbc:v1:k1:x'), /the provider that encrypted the value/);
+  t.end();
+});

@@ -87,12 +87,14 @@ export function secretbox(key: Uint8Array): ValueCipher {
 
 const encryptedPrefix = Buffer.from('k8s:enc:');
 
+export const isEncrypted = (value: Uint8Array): boolean =>
+  encryptedPrefix.equals(value.subarray(0, encryptedPrefix.length));
+
 /** The cipher for unencrypted values. It refuses to open a value that is encrypted. */
 export const identity: ValueCipher = {
   seal: (plain) => plain,
   open(sealed) {
-    const begins = Buffer.from(sealed.buffer, sealed.byteOffset, Math.min(sealed.length, encryptedPrefix.length));
-    if (begins.equals(encryptedPrefix)) throw new Error('identity transformer tried to read encrypted data');
+    if (isEncrypted(sealed)) throw new Error('identity transformer tried to read encrypted data');
     return sealed;
   },
 };

@@ -1,5 +1,5 @@
 import { messageOf } from '../../../base/message-of.ts';
-import type { ValueCipher } from './value-ciphers.ts';
+import { isEncrypted, type ValueCipher } from './value-ciphers.ts';
 
 export interface NamedKey {
   readonly name: string;
@@ -79,6 +79,9 @@ export class ValueTransformer {
     }
     const distinct = [...new Set(problems)];
     if (distinct.length > 1) throw new Error(`[${distinct.join(', ')}]`);
-    throw new Error(distinct[0] ?? 'no matching prefix found');
+    const why = isEncrypted(value)
+      ? 'the provider that encrypted the value is not configured'
+      : 'the value is not encrypted, and the provider identity is not configured';
+    throw new Error(distinct[0] ?? `no matching prefix found: ${why}`);
   }
 }
