@@ -8,6 +8,7 @@ import {
   type JWTVerifyOptions,
 } from 'jose';
 import { decodeShape } from '../../base/json-shape.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { Destination } from '../egress/egress-selector.ts';
@@ -52,6 +53,7 @@ export class IssuerKeys {
   readonly #agent: HttpAgent;
   #keys: Promise<RemoteKeys> | undefined;
   #failedAtMs = -Infinity;
+  #discoveryFailure = '';
   #askedAtMs = -Infinity;
   #loadedAtMs = -Infinity;
 
@@ -77,9 +79,13 @@ export class IssuerKeys {
     } catch (error) {
       const isOtherKey =
         error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSNoMatchingKey;
-      if (!isOtherKey || this.#nowMs() - this.#loadedAtMs < keysPauseMs) throw error;
+      if (!isOtherKey) throw error;
+      const refuse = (why: string): never => {
+        throw new Error(`${error.message}; the keys of ${this.#location.issuer} ${why}`, { cause: error });
+      };
+      if (this.#nowMs() - this.#loadedAtMs < keysPauseMs) refuse(`are reloaded at most every ${keysPauseMs / 1000} s`);
       // reload even after a wrong signature, because a new key may reuse the key ID of an old one, or have no ID
-      await keys.reload().catch(() => Promise.reject(error));
+      await keys.reload().catch((failure: unknown) => refuse(`cannot be reloaded: ${messageOf(failure)}`));
       return verifyWithAny(token, keys, options);
     }
   }
@@ -100,9 +106,12 @@ export class IssuerKeys {
 
   #getKeys(): Promise<RemoteKeys> {
     if (this.#keys === undefined) {
-      if (this.#nowMs() - this.#failedAtMs < discoveryPauseMs) throw new Error('oidc: authenticator not initialized');
+      if (this.#nowMs() - this.#failedAtMs < discoveryPauseMs) {
+        throw new Error(`oidc: authenticator not initialized: ${this.#discoveryFailure}`);
+      }
       this.#keys = this.#discover();
-      this.#keys.catch(() => {
+      this.#keys.catch((error: unknown) => {
+        this.#discoveryFailure = messageOf(error);
         this.#keys = undefined;
         this.#failedAtMs = this.#nowMs();
       });
@@ -110,11 +119,17 @@ export class IssuerKeys {
     return this.#keys;
   }
 
+  #fetch(url: string, init: object): ReturnType<HttpAgent['follow']> {
+    return this.#agent.follow(url, init).catch((error: unknown) => {
+      throw new Error(`oidc: cannot reach the issuer ${this.#location.issuer}: ${messageOf(error)}`, { cause: error });
+    });
+  }
+
   async #discover(): Promise<RemoteKeys> {
     const { issuer, discoveryUrl } = this.#location;
     const url = discoveryUrl ?? `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
     const signal = timeoutSignal(requestTimeoutMs);
-    const response = await this.#agent.follow(url, { signal });
+    const response = await this.#fetch(url, { signal });
     if (!response.ok) throw new Error(`oidc: ${url} answered ${response.status}`);
     const { issuer: named, jwks_uri: keysUrl } = decodeShape(await response.json(), discoveryShape);
     if (named !== issuer) {
@@ -125,7 +140,7 @@ export class IssuerKeys {
     if (keysUrl === undefined || !keysUrl.startsWith('https:'))
       throw new Error('oidc: provider did not return JWKS URL');
     const withAgent = async (asked: string, init: object): Promise<unknown> => {
-      const answer = await this.#agent.follow(asked, init);
+      const answer = await this.#fetch(asked, init);
       if (answer.status !== 200) return answer;
       this.#loadedAtMs = this.#nowMs();
       return Response.json(decodeShape(await answer.json(), keySetShape));

@@ -17,6 +17,7 @@ import { ConfiguredAuthorizer, type AuthorizerSetting } from './authorizers.ts';
 import { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
 import { BootstrapTokenAuthenticator } from '../authentication/bootstrap-token-authenticator.ts';
 import type { JwtSettings } from '../authentication/jwt-authenticator.ts';
+import { IssuerKeys } from '../authentication/issuer-keys.ts';
 import { JwtIssuers } from '../authentication/jwt-issuers.ts';
 import { StoredPolicySource } from './policy-reader.ts';
 import { RbacAuthorizer } from './rbac-authorizer.ts';
@@ -233,12 +234,26 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     outside.answers.set('/keys', () => ({ keys: [jwk] }));
   });
 
+  await t.test('a refusal says why the issuer’s current keys are unknown', async (t) => {
+    let passedMs = 0;
+    const keys = new IssuerKeys({ issuer: outside.url, ca: outside.ca }, () => passedMs, new Egress());
+    const withoutCa = new IssuerKeys({ issuer: outside.url }, () => 0, new Egress());
+    t.teardown(() => Promise.all([keys.close(), withoutCa.close()]));
+    const rotated = await new SignJWT({}).setProtectedHeader({ alg: 'RS256', kid: 'next' }).sign(privateKey);
+    await t.rejects(withoutCa.verify(rotated, {}), /cannot reach the issuer https:.*certificate/);
+    await t.rejects(keys.verify(rotated, {}), /no applicable key.* at most every 30 s/);
+    passedMs = 30_000;
+    outside.answers.delete('/keys');
+    await t.rejects(keys.verify(rotated, {}), /no applicable key.* cannot be reloaded: .*200/);
+    outside.answers.set('/keys', () => ({ keys: [jwk] }));
+  });
+
   await t.test('after discovery fails, tokens are refused without a new discovery request', async (t) => {
     outside.answers.delete('/.well-known/openid-configuration');
     outside.asked.length = 0;
     const issuers = issuersWith({});
     await t.rejects(issuers.authenticateToken(await token({})), /answered 500/);
-    await t.rejects(issuers.authenticateToken(await token({})), /not initialized/);
+    await t.rejects(issuers.authenticateToken(await token({})), /not initialized: .* answered 500/);
     t.equal(outside.asked.length, 1);
   });
 });
