@@ -155,7 +155,9 @@ function anonymousOf({ enabled = false, conditions = [] }: Configuration['anonym
 export function readAuthenticationConfiguration(document: unknown): AuthenticationSettings {
   const { apiVersion = '', kind = '', jwt: all = [], anonymous } = decodeShape(document, authenticationShape);
   if (kind !== 'AuthenticationConfiguration' || !versions.includes(apiVersion)) {
-    throw new Error(`no kind "${kind}" is registered for version "${apiVersion}"`);
+    throw new Error(
+      `no kind "${kind}" is registered for version "${apiVersion}": ${versions[0]}, AuthenticationConfiguration is expected`,
+    );
   }
   if (all.length > issuersMax) throw new Error(`jwt: Too many: ${all.length}: must have at most ${issuersMax} items`);
   const taken = new Set<string>();

@@ -78,7 +78,9 @@ export function readAuthorizationConfiguration(
 ): AuthorizerSetting[] {
   const { apiVersion = '', kind = '', authorizers: all = [] } = decodeShape(document, authorizationShape);
   if (kind !== 'AuthorizationConfiguration' || !versions.includes(apiVersion)) {
-    throw new Error(`no kind "${kind}" is registered for version "${apiVersion}"`);
+    throw new Error(
+      `no kind "${kind}" is registered for version "${apiVersion}": ${versions[0]}, AuthorizationConfiguration is expected`,
+    );
   }
   if (all.length === 0) throw new Error('authorizers: Required value: at least one authorization mode must be defined');
   const names = new Set<string>();

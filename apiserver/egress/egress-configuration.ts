@@ -120,7 +120,9 @@ function selectionsIn(document: unknown): readonly Selection[] {
   const { apiVersion = '', kind: found, egressSelections = [] } = decodeShape(document, egressShape);
   if (found === undefined) throw new Error("Object 'Kind' is missing");
   if (found !== kind || !versions.includes(apiVersion)) {
-    throw new Error(`no kind "${found}" is registered for version "${apiVersion}"`);
+    throw new Error(
+      `no kind "${found}" is registered for version "${apiVersion}": ${versions[0]}, ${kind} is expected`,
+    );
   }
   const unknown = unknownFields(document, egressShape).map((path) => `unknown field ${JSON.stringify(path)}`);
   if (unknown.length > 0) throw new Error(`strict decoding error: ${unknown.join(', ')}`);

@@ -378,3 +378,10 @@ void t.test('an encryption rule for a resource that cannot exist causes a warnin
   }
   t.end();
 });
+
+void t.test('the refusal of a wrong kind names the expected one', (t) => {
+  for (const flag of ['authentication-config', 'authorization-config', 'egress-selector-config-file']) {
+    t.throws(() => load(flag, head('Pod')), /: apiserver\S+, \w+Configuration is expected$/, flag);
+  }
+  t.end();
+});
