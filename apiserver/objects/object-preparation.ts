@@ -13,7 +13,7 @@ import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { newBadRequest, newConflict } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectPlace } from './object-write.ts';
-import type { ResourceEntry } from '../registry/resource-entry.ts';
+import { writtenVersionOf, type ResourceEntry } from '../registry/resource-entry.ts';
 import { toStored } from './stored-version.ts';
 import type { WriteContext } from '../../api/kinds/write-context.ts';
 import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
@@ -157,12 +157,14 @@ export function bumpGeneration(
   old: KubeObject,
   subresource: string,
   features: Features,
-  stored = toStored(entry, old),
+  found?: KubeObject,
 ): void {
   const { generationOf } = entry;
   if (generationOf === undefined || !hasGeneration(entry, features) || object.metadata === undefined) return;
   // a status update never increases the generation, even if it changes annotations that `generationOf` lists
   if (subresourceFields[subresource] === 'status') return;
+  // another API server or an older release may have stored the object in a different version
+  const stored = found?.apiVersion === writtenVersionOf(entry) ? found : toStored(entry, old);
   // paths are compared in the stored version, because autoscaling/v1 keeps a part of the spec in annotations
   const changed =
     generationOf === 'all'

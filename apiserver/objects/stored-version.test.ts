@@ -18,7 +18,12 @@ const left = {
     stored: {
       apiVersion: 'autoscaling/v1',
       kind: 'HorizontalPodAutoscaler',
-      spec: { maxReplicas: 5, scaleTargetRef: { kind: 'Deployment', name: 'web' }, targetCPUUtilizationPercentage: 70 },
+      spec: {
+        minReplicas: 1,
+        maxReplicas: 5,
+        scaleTargetRef: { kind: 'Deployment', name: 'web' },
+        targetCPUUtilizationPercentage: 70,
+      },
     },
     path: '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/web',
     shown: {
@@ -52,5 +57,6 @@ void t.test('objects stored in an old API version can be read, listed and patche
       contentType: 'application/merge-patch+json',
     });
     t.match(changed.json, { ...shown, metadata: { labels } }, `PATCH ${path}`);
+    t.equal(changed.json.metadata?.generation, read.json.metadata?.generation, 'a label is no new generation');
   }
 });
