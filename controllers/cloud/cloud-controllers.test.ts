@@ -276,3 +276,10 @@ void t.test('a Service gets its address again if its type is changed back after 
   t.notOk(hasAddress());
   await eventually('it has an address again', hasAddress);
 });
+
+void t.test('the guide to the real controllers keeps the cloud controllers running', async (t) => {
+  const { factories } = await startCluster(t, () => ({ name: 'test' }));
+  const kept = /controllers: (.*)/.exec(readFileSync('docs/guides/standard-parts.md', 'utf8'))?.[1]?.split(',');
+  const others = Object.keys(factories).filter((name) => !kept?.includes(name));
+  t.strictSame(others, ['node-ipam-controller']);
+});
