@@ -11,5 +11,6 @@ void t.test('chosenControllers reads the list as kube-controller-manager does', 
   t.strictSame(chosen('*', 'bootstrapsigner', 'tokencleaner'), usual, 'the list that kubeadm writes');
   t.notOk(chosen('*', '-cronjob').includes('cronjob-controller'));
   t.throws(() => chosen('nonsense'), { name: 'UserError', message: /^"nonsense" is not in the list of known/ });
+  t.throws(() => chosen('service-lb'), { message: /, service-lb-controller/ });
   t.end();
 });

@@ -51,7 +51,7 @@ const shortNames: Readonly<Record<string, string>> = {
 const onlyByName: ReadonlySet<string> = new Set(['selinux-warning-controller']);
 
 /** As in kube-controller-manager, a list may name these although they run only with a cloud provider. */
-const ofCloud = /^(cloud-node|cloud-node-lifecycle|node-route|service-lb)-controller$/;
+const ofCloud = ['cloud-node', 'cloud-node-lifecycle', 'node-route', 'service-lb'].map((name) => `${name}-controller`);
 
 /**
  * Returns the controllers that a `--controllers` list chooses: `*` means all, `-name` excludes one.
@@ -63,9 +63,10 @@ export function chosenControllers(list: readonly string[], known: readonly strin
     const name = isOut ? entry.slice(1) : entry;
     return { isOut, name: Object.hasOwn(shortNames, name) ? (shortNames[name] as string) : name };
   });
+  const valid = [...new Set([...known, ...ofCloud])];
   for (const { name } of entries) {
-    if (name === '*' || known.includes(name) || ofCloud.test(name)) continue;
-    throw new UserError(`"${name}" is not in the list of known controllers: ${known.join(', ')}`);
+    if (name === '*' || valid.includes(name)) continue;
+    throw new UserError(`"${name}" is not in the list of known controllers: ${valid.join(', ')}`);
   }
   const has = (name: string, out: boolean): boolean =>
     entries.some((entry) => entry.name === name && entry.isOut === out);
