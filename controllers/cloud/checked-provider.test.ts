@@ -32,7 +32,11 @@ const validResults = {
 void t.test('each failure of each method names the provider and the method', async (t) => {
   const keepAlive = setInterval(() => {}, 1000);
   t.teardown(() => clearInterval(keepAlive));
+  const cycle = new Error('again');
+  cycle.cause = cycle;
   const failures = [
+    [throwing(new Error('fetch failed', { cause: new Error('refused') })), 'fetch failed: refused'],
+    [throwing(cycle), 'again'],
     [throwing(new Error('401')), '401'],
     [throwing({ code: 403, message: 'quota exceeded' }), 'quota exceeded'],
     [throwing({ code: 403 }), '{ code: 403 }'],

@@ -22,6 +22,17 @@ function thrownText(thrown: unknown): string {
   return typeof message === 'string' ? message : inspect(thrown, { depth: 0, breakLength: Infinity });
 }
 
+/** Limits a chain of causes, which may be a cycle. */
+const causesMax = 4;
+
+/** Adds the causes that the message omits. For example, the message of `fetch` is only "fetch failed". */
+function textWithCauses(thrown: unknown, causesLeft = causesMax): string {
+  const text = thrownText(thrown);
+  if (!(thrown instanceof Error) || !(thrown.cause instanceof Error) || causesLeft === 0) return text;
+  const cause = textWithCauses(thrown.cause, causesLeft - 1);
+  return text.includes(cause) ? text : `${text}: ${cause}`;
+}
+
 /**
  * Runs `work`, and rejects with a UserError that begins with `name` if it fails or takes longer than `timeoutMs`. The
  * work itself continues after a timeout.
@@ -33,7 +44,7 @@ export async function callProvider<T>(name: string, timeoutMs: number, work: () 
   try {
     return await unlessAborted(origin.run(name, work), call.signal);
   } catch (error) {
-    throw new UserError(`${name}: ${thrownText(error)}`, 1, { cause: error });
+    throw new UserError(`${name}: ${textWithCauses(error)}`, 1, { cause: error });
   } finally {
     cancel();
     unfinished.delete(call);
