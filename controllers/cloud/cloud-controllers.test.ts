@@ -16,6 +16,7 @@ import { startCloud } from './cloud-controllers.ts';
 import myProvider from './example/my-provider.ts';
 import { providerChecks } from './provider-conformance.ts';
 import type { CloudProvider, ProviderContext, ProviderFactory, Route } from './provider.ts';
+import { nodeInput } from './service/plan.ts';
 
 const context: ProviderContext = { clusterName: 'test', log: silentLog, services: () => [], warn: () => {} };
 const node1: Node = { metadata: { name: 'node-1' } };
@@ -282,4 +283,11 @@ void t.test('the guide to the real controllers keeps the cloud controllers runni
   const kept = /controllers: (.*)/.exec(readFileSync('docs/guides/standard-parts.md', 'utf8'))?.[1]?.split(',');
   const others = Object.keys(factories).filter((name) => !kept?.includes(name));
   t.strictSame(others, ['node-ipam-controller']);
+});
+
+void t.test('nodeInput changes only if load balancers need an update', async (t) => {
+  const ready = { ...node1, status: condition('True') };
+  t.strictSame(nodeInput({ ...ready, metadata: { name: 'node-1', labels: { a: 'b' } } }), nodeInput(ready));
+  t.strictNotSame(nodeInput(node1), nodeInput(ready));
+  t.strictNotSame(nodeInput({ ...node1, spec: { providerID: 'test://1' } }), nodeInput(node1));
 });

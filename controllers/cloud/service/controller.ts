@@ -15,6 +15,7 @@ import {
   balancerInput,
   hasFinalizer,
   needsCleanup,
+  nodeInput,
   nodeSetText,
   nodesFor,
   wantsBalancer,
@@ -34,7 +35,7 @@ export function serviceController(context: ControllerContext, provider: LoadBala
     only: (service) => wantsBalancer(service) || needsCleanup(service) || balancers.has(keyOf(service)),
     when: changed((service) => [balancerInput(service), hasFinalizer(service)]),
     watches: [
-      watch(nodes, { wakes: () => balancers.outdated() }),
+      watch(nodes, { when: changed(nodeInput), wakes: () => balancers.outdated() }),
       watch(services, {
         on: ['updated'],
         when: changed(({ spec }) => spec?.type),

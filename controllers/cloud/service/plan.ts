@@ -34,6 +34,10 @@ export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
       (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
   );
 
+/** Returns a value that changes whenever a change of the node may affect a load balancer. */
+export const nodeInput = (node: Node): string[] =>
+  ['Cluster', 'Local'].map((policy) => nodeSetText(nodesFor({ spec: { externalTrafficPolicy: policy } }, [node])));
+
 /** Returns the nodes' names and provider IDs as one string. If it changes, load balancers need an update. */
 export const nodeSetText = (nodes: readonly Node[]): string =>
   nodes
