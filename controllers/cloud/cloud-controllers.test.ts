@@ -291,3 +291,10 @@ void t.test('nodeInput changes only if load balancers need an update', async (t)
   t.strictNotSame(nodeInput(node1), nodeInput(ready));
   t.strictNotSame(nodeInput({ ...node1, spec: { providerID: 'test://1' } }), nodeInput(node1));
 });
+
+void t.test('an event says why a node that the provider does not know stays uninitialized', async (t) => {
+  const { store, reasons } = await startCluster(t, myProvider);
+  const taints = [{ key: 'node.cloudprovider.kubernetes.io/uninitialized', effect: 'NoSchedule' }];
+  store.create(nodes, '', { metadata: { name: 'node-9' }, spec: { taints } } as Node);
+  await t.resolves(eventually('the event exists', () => reasons().includes('InstanceNotFound')));
+});

@@ -4,7 +4,7 @@ import type { Controller, ControllerContext } from '../../manager/controller-con
 import { reconciler } from '../../manager/reconciler.ts';
 import type { CloudSettings } from '../cloud-settings.ts';
 import type { Instances } from '../provider.ts';
-import { needsMetadata, planNode } from './plan.ts';
+import { isUninitialized, needsMetadata, planNode } from './plan.ts';
 
 /** Copies labels and addresses from the cloud provider to each node, and removes the `uninitialized` taint. */
 export function cloudNodeController(
@@ -21,7 +21,11 @@ export function cloudNodeController(
     when: (node, before) => before === undefined || needsMetadata(node),
     async reconcile(node, name) {
       const metadata = await instances.metadata(node);
-      if (metadata === undefined) return undefined;
+      if (metadata === undefined) {
+        const text = 'The node stays uninitialized: instances.metadata() of the cloud provider returned undefined';
+        if (isUninitialized(node)) events.event(nodes, node, 'Warning', 'InstanceNotFound', text);
+        return undefined;
+      }
       await retryOnConflict(client, node, async (latest) => {
         const { object, status } = planNode(latest, metadata);
         // write the addresses first: once the taint is gone, pods may be scheduled and need them

@@ -9,7 +9,7 @@ import type { InstanceMetadata } from '../provider.ts';
 
 export const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
 
-const isUninitialized = ({ spec }: Node): boolean =>
+export const isUninitialized = ({ spec }: Node): boolean =>
   spec?.taints?.some(({ key }) => key === uninitializedTaint) === true;
 
 /** True while the node has the uninitialized taint or no providerID. */
