@@ -5,12 +5,13 @@ import type {
   ValidatingWebhookConfiguration,
 } from '../../../api/types/admissionregistration-v1.ts';
 import type { APIService } from '../../../api/types/apiregistration-v1.ts';
+import type { Node } from '../../../api/types/core-v1.ts';
 import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, note, downgradeToNote } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
+import { firstCause, missingCause, msSince, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
@@ -21,7 +22,20 @@ const nodeFaults = lookupTable<readonly [what: string, advice: string]>({
   NetworkUnavailable: ['has no network for pods', 'Check the network plugin.'],
 });
 
-export function nodeCause(node: AnyObject): Cause | undefined {
+const initializationMsMax = 30_000;
+
+function cloudCause({ metadata, spec }: Node, cluster: ClusterView): Cause | undefined {
+  const index = spec?.taints?.findIndex(({ key }) => key === 'node.cloudprovider.kubernetes.io/uninitialized') ?? -1;
+  if (index < 0 || msSince(metadata?.creationTimestamp, cluster) < initializationMsMax) return undefined;
+  return bad(
+    'is not initialized',
+    'It gets no pods until the cloud provider removes its taint.',
+    'Check that the provider runs, implements `instances`, and knows this node.',
+    { field: `spec.taints.${index}` },
+  );
+}
+
+export function nodeCause(node: AnyObject, cluster: ClusterView): Cause | undefined {
   const ready = conditionOf(node, 'Ready');
   if (ready?.status === 'Unknown') {
     const machine = node.metadata?.labels?.['kuorum.dev/machine'];
@@ -43,7 +57,7 @@ export function nodeCause(node: AnyObject): Cause | undefined {
     const words = status === 'True' ? nodeFaults[type] : undefined;
     return words && bad(words[0], message, words[1]);
   });
-  if (fault !== undefined || node.spec?.['unschedulable'] !== true) return fault;
+  if (fault !== undefined || node.spec?.['unschedulable'] !== true) return fault ?? cloudCause(node as Node, cluster);
   return note('is cordoned', 'It gets no new pods.', `Run \`kubectl uncordon ${nameOf(node)}\`.`, {
     field: 'spec.unschedulable',
   });

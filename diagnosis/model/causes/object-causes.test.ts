@@ -310,3 +310,17 @@ void t.test('a custom resource whose condition time is no timestamp is broken si
     shops.map(() => ago(3600)),
   );
 });
+
+void t.test('a node that the cloud provider has not initialized is a problem, unless it is new', async (t) => {
+  const spec = { taints: [{ key: 'node.cloudprovider.kubernetes.io/uninitialized', effect: 'NoSchedule' }] };
+  const problemsAt = (seconds: number) =>
+    problemsIn([
+      objectOf('v1/Node', 'n', {
+        metadata: { creationTimestamp: ago(seconds) },
+        spec,
+        status: condition('Ready', 'True'),
+      }),
+    ]);
+  t.match(await problemsAt(60), [{ cause: { what: 'is not initialized' } }]);
+  t.strictSame(await problemsAt(5), []);
+});
