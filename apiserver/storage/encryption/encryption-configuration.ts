@@ -3,7 +3,6 @@ import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { encryptionShape } from '../../../api/meta/configuration-shapes.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
 import { resources } from '../../../api/schema/resources.ts';
-import type { WarnOfField } from '../../warn-of-unknown-fields.ts';
 import { aesCbc, aesGcm, identity, secretbox, type ValueCipher } from './value-ciphers.ts';
 import { ValueTransformer, type Provider } from './value-transformer.ts';
 
@@ -174,7 +173,10 @@ const knownKinds = ['apiserver.config.k8s.io/v1 EncryptionConfiguration', 'v1 En
  * Returns the transformers of a parsed configuration. If it is invalid, throws an Error with the field path and the
  * reason, but never with secrets.
  */
-export function readEncryptionConfiguration(document: unknown, warn?: WarnOfField): Transformers {
+export function readEncryptionConfiguration(
+  document: unknown,
+  warn?: (field: string, why: string) => void,
+): Transformers {
   const { apiVersion = '', kind = '', resources: rules = [] } = decodeShape(document, encryptionShape);
   if (!knownKinds.includes(`${apiVersion} ${kind}`)) {
     throw new Error(
