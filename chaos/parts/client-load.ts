@@ -54,7 +54,7 @@ export class ClientLoad implements Part {
   async finish(faults: readonly FaultRecord[]): Promise<Check> {
     const { cluster, progress, nowMs } = this.#run;
     const { load } = this;
-    if (this.#web !== undefined) this.#add('Rules', await checkNodeRules(cluster, this.#web));
+    if (this.#web !== undefined) this.#add('Rules', await checkNodeRules(this.#run, this.#web));
     const endMs = nowMs();
     progress('faults are over; waiting until all replicas agree');
     this.#add('Live', await load.finish());
