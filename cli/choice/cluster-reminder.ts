@@ -13,9 +13,9 @@ export function clusterReminder(message: string, command: Command): string {
   const namesCluster = ({ description }: { description: string }): boolean => description.includes(dataDirText);
   const isArgument = command.registeredArguments.some(namesCluster);
   const { dataDir: given, file } = command.opts<{ dataDir?: string | string[]; file?: string }>();
-  const [dataDir, ...others] = [given ?? (isArgument ? command.args : [])].flat();
-  const choosesCluster = others.length === 0 && (isArgument || command.options.some(namesCluster));
-  const [flag, value] = dataDir === undefined ? ['--file', file] : ['--data-dir', dataDir];
+  const dataDirs = [given ?? (isArgument ? command.args : [])].flat();
+  const choosesCluster = dataDirs.length <= 1 && (isArgument || command.options.some(namesCluster));
+  const [flag, value] = dataDirs.length === 0 ? ['--file', file] : ['--data-dir', dataDirs[0]];
   if (!choosesCluster || value === undefined || !harmfulAdvice.test(message)) return '';
   return `\nAdd ${flag} ${shellQuote(value)} to the kuorum commands above`;
 }

@@ -28,22 +28,26 @@ export interface ObjectLink {
 
 const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
-/** Returns the object's conditions. Those of a custom resource may have any shape, so malformed parts are left out. */
-export function conditionsOf(object: AnyObject): Condition[] {
-  const conditions: unknown = object.status?.conditions;
-  return (Array.isArray(conditions) ? conditions : [])
-    .filter(isObject)
-    .map(({ type, status, reason, message, lastTransitionTime }) => ({
-      type: textOf(type) ?? '',
-      status: typeof status === 'boolean' ? (status ? 'True' : 'False') : (textOf(status) ?? ''),
-      reason: textOf(reason),
-      message: textOf(message),
-      lastTransitionTime: textOf(lastTransitionTime),
-    }));
+function rawConditionsOf({ status }: AnyObject): Record<string, unknown>[] {
+  const conditions: unknown = status?.conditions;
+  return Array.isArray(conditions) ? conditions.filter(isObject) : [];
 }
 
-export const conditionOf = (object: AnyObject, type: string): Condition | undefined =>
-  conditionsOf(object).find((each) => each.type === type);
+/** The condition of a custom resource may have any shape, so malformed fields are left out. */
+const readCondition = ({ type, status, reason, message, lastTransitionTime }: Record<string, unknown>): Condition => ({
+  type: textOf(type) ?? '',
+  status: typeof status === 'boolean' ? (status ? 'True' : 'False') : (textOf(status) ?? ''),
+  reason: textOf(reason),
+  message: textOf(message),
+  lastTransitionTime: textOf(lastTransitionTime),
+});
+
+export const conditionsOf = (object: AnyObject): Condition[] => rawConditionsOf(object).map(readCondition);
+
+export function conditionOf(object: AnyObject, type: string): Condition | undefined {
+  const found = rawConditionsOf(object).find((each) => each['type'] === type);
+  return found && readCondition(found);
+}
 
 /** Returns the object's API group; '' for the core group. */
 export const groupOf = ({ apiVersion = '' }: AnyObject): string =>
