@@ -89,6 +89,11 @@ function getOnce(isSecure: boolean, options: RequestOptions & { host: string; po
       request.prependListener('error', answered);
     });
     request.on('error', reject);
+    // without this listener, a request that is answered with 101 gets neither a response nor an error
+    request.once('upgrade', (_response, socket) => {
+      socket.destroy();
+      resolve({ status: 101, location: undefined, body: '', isCut: false });
+    });
   });
 }
 

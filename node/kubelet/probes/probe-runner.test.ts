@@ -46,6 +46,16 @@ void t.test('an HTTP probe escapes its path', async (t) => {
   t.strictSame(paths, Object.values(wanted));
 });
 
+void t.test('an HTTP probe fails if the server switches protocols', async (t) => {
+  const answer = 'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n';
+  const server = createTcpServer((socket) => socket.once('data', () => socket.write(answer)));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const outcome = await realProbeRunner(cri)({ httpGet: { port }, timeoutSeconds: 60 }, target, 'liveness');
+  t.match(outcome, { success: false, output: /statuscode: 101/ });
+});
+
 void t.test('probes reach pods by IPv6', { skip: !hasIpv6Loopback && 'this machine has no ::1' }, async (t) => {
   const server = createServer((_request, response) => void response.end());
   await new Promise<void>((resolve) => server.listen(0, '::1', resolve));
