@@ -5,7 +5,7 @@ import t from 'tap';
 /** Runs `code` in a process that has no free file descriptor. */
 function runStarved(code: string) {
   const program = `
-const { runRulesProgram } = require('./proxy/run-rules-program.ts');
+const { runRulesProgram } = require('../base/system/run-rules-program.ts');
 const { waitForFile } = require('./runtime/container/appearing-file.ts');
 const { NetworkDialer } = require('./runtime/pod/network-dialer.ts');
 const { runProgram } = require('./runtime/run-program.ts');

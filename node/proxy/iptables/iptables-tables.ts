@@ -1,6 +1,6 @@
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { runRulesProgram } from '../run-rules-program.ts';
+import { runRulesProgram } from '../../../base/system/run-rules-program.ts';
 import type { Family } from '../endpoint-places.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';

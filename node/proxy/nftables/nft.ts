@@ -1,5 +1,5 @@
 import { isInstalled, nftFromInput } from '../../../base/system/programs.ts';
-import { runRulesProgram } from '../run-rules-program.ts';
+import { runRulesProgram } from '../../../base/system/run-rules-program.ts';
 
 /** Applies an nft script as one transaction. Rejects with nft's error message. */
 export type RunNft = (script: string) => Promise<string>;

@@ -1,9 +1,9 @@
-import { searchPath } from '../../base/system/programs.ts';
-import { spawn } from '../../base/system/spawn.ts';
+import { searchPath } from './programs.ts';
+import { spawn } from './spawn.ts';
 
 const errorBytesMax = 500;
 
-/** Runs nft or an iptables program in this process' network namespace. Rejects with the program's error output. */
+/** Runs nft, iptables or ip in this process' network namespace. Rejects with the program's error output. */
 export function runRulesProgram(program: string, args: readonly string[], input = '', name = program): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...process.env, PATH: searchPath() } });
