@@ -1,9 +1,10 @@
-import { appendFileSync, mkdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { checkConfig } from './check-config.ts';
+import { editedFiles } from './edited-files.ts';
 import { noteStart } from '../processes/processes.ts';
 import { keepKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 
@@ -44,4 +45,29 @@ void t.test('checkConfig reports an edit of the kubeletConfig file until the nod
   keepKubeletConfiguration(layout, node);
   await checkConfig(layout, layout, (line) => void said.push(line));
   t.strictSame(said, []);
+});
+
+void t.test('a file that replicas read only at their start counts as edited until all of them restart', (t) => {
+  const dataDir = t.testdir({ file: '', run: {} });
+  const file = join(dataDir, 'file');
+  const flag = (name: string, more = ''): string => `flags: { kube-apiserver: { ${name}: '${file}', ${more} } }`;
+  const cases: [source: string, edited: string[]][] = [
+    [flag('token-auth-file'), [file]],
+    [flag('encryption-provider-config'), [file]],
+    [`schedulerConfig: '${file}'`, [file]],
+    [flag('encryption-provider-config', 'encryption-provider-config-automatic-reload: true'), []],
+    [flag('authorization-config'), []],
+    [flag('audit-log-path'), []],
+  ];
+  for (const [index, [source, edited]] of cases.entries()) {
+    const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir });
+    for (const { name } of layout.replicas) noteStart(layout, name, process.pid, 0);
+    utimesSync(file, index, index);
+    for (const { name } of layout.replicas) {
+      t.strictSame(editedFiles(layout.config, layout), edited, source);
+      noteStart(layout, name, process.pid, 0);
+    }
+    t.strictSame(editedFiles(layout.config, layout), []);
+  }
+  t.end();
 });

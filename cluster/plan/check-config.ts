@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
 import { blocksOf, nodeBits, nodeProcessesMax } from '../state/config/network-ranges.ts';
-import { readKubeletConfiguration, hasOldConfiguration } from '../state/layout/kubelet-configuration.ts';
+import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPortsFree, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
@@ -19,7 +19,7 @@ import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
-import { oldSettingsOf, stateOf } from '../processes/processes.ts';
+import { editedFiles } from './edited-files.ts';
 
 function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
   const ignored = readKubeletConfiguration(config)?.ignored;
@@ -30,18 +30,6 @@ function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
         'because such a large cluster runs no kubelets',
     );
   } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
-}
-
-/** Reports if the content of the `nodes.kubeletConfig` file has changed. plan.ts reports edits of cluster.yaml. */
-function checkKubeletFile(config: ClusterConfig, existing: Layout, say: ReportProgress): void {
-  const file = config.nodes.kubeletConfig;
-  if (file === '' || file !== existing.config.nodes.kubeletConfig) return;
-  if (!isDeepStrictEqual(config.flags.kubelet, existing.config.flags.kubelet)) return;
-  const isEdited = existing.nodes
-    .filter(({ name }) => stateOf(existing, name).state !== 'stopped')
-    .filter(({ name }) => !Object.keys(oldSettingsOf(existing, name)).some((key) => key.includes('kubelet')))
-    .some((node) => hasOldConfiguration(config, node));
-  if (isEdited) say(`${file} has changed. To apply it, run \`kuorum down\` and \`kuorum up\``);
 }
 
 async function checkApiAddress({ apiServer: { address }, nodes, network }: ClusterConfig): Promise<void> {
@@ -94,7 +82,9 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   throwIfFault(await checkLoopback());
   const { count, runtime } = config.nodes;
   checkKubelets(config, say);
-  if (existing) checkKubeletFile(config, existing, say);
+  for (const file of existing ? editedFiles(config, existing) : []) {
+    say(`${file} has changed. To apply it, run \`kuorum down\` and \`kuorum up\``);
+  }
   if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
     say('New tls settings affect only certificates that this machine signs. Workers keep theirs until renewal');
   }

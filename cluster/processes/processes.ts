@@ -19,6 +19,7 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
+import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
 /**
@@ -49,6 +50,8 @@ interface RunFile {
   readonly hasNoClients?: boolean;
   /** the old values of the cluster.yaml keys that have changed since the process started */
   readonly oldSettings?: KeyValues;
+  /** the result of `startFileTimes` when the process started */
+  readonly fileTimes?: FileTimes;
 }
 
 export type RunState = 'running' | 'paused' | 'stopped';
@@ -225,7 +228,15 @@ export function noteStart(
 ): void {
   const started = pid === undefined ? undefined : processStartOf(pid);
   const build = layout.programs?.[component] === undefined ? ownBuild() : undefined;
-  const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts, build, version: build && version };
+  const run: RunFile = {
+    pid: pid ?? 0,
+    started: started ?? '',
+    logBytes,
+    restarts,
+    build,
+    version: build && version,
+    fileTimes: startFileTimes(layout.config),
+  };
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
@@ -253,6 +264,9 @@ export function noteAborted(layout: Layout, component: string): void {
 
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
   readRun(layout, component)?.oldSettings ?? {};
+
+export const fileTimesOf = (layout: Layout, component: string): FileTimes =>
+  readRun(layout, component)?.fileTimes ?? {};
 
 /** Records the old values of changed settings in each run file: a component uses them until it restarts. */
 export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
