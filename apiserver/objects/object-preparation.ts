@@ -163,13 +163,15 @@ export function bumpGeneration(
   if (generationOf === undefined || !hasGeneration(entry, features) || object.metadata === undefined) return;
   // a status update never increases the generation, even if it changes annotations that `generationOf` lists
   if (subresourceFields[subresource] === 'status') return;
-  // another API server or an older release may have stored the object in a different version
-  const stored = found?.apiVersion === writtenVersionOf(entry) ? found : toStored(entry, old);
   // paths are compared in the stored version, because autoscaling/v1 keeps a part of the spec in annotations
+  const differsAt = (paths: readonly string[]): boolean => {
+    // another API server or an older release may have stored the object in a different version
+    const before = found?.apiVersion === writtenVersionOf(entry) ? found : toStored(entry, old);
+    const after = toStored(entry, object, before);
+    return paths.some((path) => !specEqual(valueAt(after, path), valueAt(before, path)));
+  };
   const changed =
-    generationOf === 'all'
-      ? !deepEqual(withoutMetadata(object), withoutMetadata(old))
-      : generationOf.some((path) => !specEqual(valueAt(toStored(entry, object, stored), path), valueAt(stored, path)));
+    generationOf === 'all' ? !deepEqual(withoutMetadata(object), withoutMetadata(old)) : differsAt(generationOf);
   if (changed) object.metadata.generation = (old.metadata?.generation ?? 0) + 1;
 }
 
