@@ -4,6 +4,7 @@
  */
 import { authenticationShape } from '../../api/meta/configuration-shapes.ts';
 import { checkCertificates } from '../../base/crypto/check-certificates.ts';
+import { expectKind } from '../../api/codec/expect-kind.ts';
 import { decodeShape, type Decoded } from '../../base/json-shape.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { AnonymousSettings } from './anonymous.ts';
@@ -154,11 +155,7 @@ function anonymousOf({ enabled = false, conditions = [] }: Configuration['anonym
 /** Parses the configuration. If it is invalid, throws an Error with Kubernetes' message. */
 export function readAuthenticationConfiguration(document: unknown): AuthenticationSettings {
   const { apiVersion = '', kind = '', jwt: all = [], anonymous } = decodeShape(document, authenticationShape);
-  if (kind !== 'AuthenticationConfiguration' || !versions.includes(apiVersion)) {
-    throw new Error(
-      `no kind "${kind}" is registered for version "${apiVersion}": ${versions[0]}, AuthenticationConfiguration is expected`,
-    );
-  }
+  expectKind({ apiVersion, kind }, 'AuthenticationConfiguration', versions);
   if (all.length > issuersMax) throw new Error(`jwt: Too many: ${all.length}: must have at most ${issuersMax} items`);
   const taken = new Set<string>();
   return { jwt: all.map((each, i) => jwtOf(each, `jwt[${i}]`, taken)), anonymous: anonymous && anonymousOf(anonymous) };

@@ -1,5 +1,6 @@
 /** Reads an AuthorizationConfiguration (apiserver.config.k8s.io): the authorizers in order. */
 import { authorizationShape } from '../../api/meta/configuration-shapes.ts';
+import { expectKind } from '../../api/codec/expect-kind.ts';
 import { decodeShape, type Decoded } from '../../base/json-shape.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import type { WebhookTarget } from '../egress/webhook-client.ts';
@@ -77,11 +78,7 @@ export function readAuthorizationConfiguration(
   warn?: (field: string, why: string) => void,
 ): AuthorizerSetting[] {
   const { apiVersion = '', kind = '', authorizers: all = [] } = decodeShape(document, authorizationShape);
-  if (kind !== 'AuthorizationConfiguration' || !versions.includes(apiVersion)) {
-    throw new Error(
-      `no kind "${kind}" is registered for version "${apiVersion}": ${versions[0]}, AuthorizationConfiguration is expected`,
-    );
-  }
+  expectKind({ apiVersion, kind }, 'AuthorizationConfiguration', versions);
   if (all.length === 0) throw new Error('authorizers: Required value: at least one authorization mode must be defined');
   const names = new Set<string>();
   const types = new Set<string>();

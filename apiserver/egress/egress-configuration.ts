@@ -10,6 +10,7 @@ import {
 } from '../../api/meta/field-error.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { egressShape, unknownFields } from '../../api/meta/configuration-shapes.ts';
+import { expectKind } from '../../api/codec/expect-kind.ts';
 import { decodeShape, type Decoded } from '../../base/json-shape.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { ConnectProxy, Destination, EgressSelector, ProxyTls } from './egress-selector.ts';
@@ -119,11 +120,7 @@ function connectionOf({ connection = {} }: Selection): ConnectProxy | 'direct' {
 function selectionsIn(document: unknown): readonly Selection[] {
   const { apiVersion = '', kind: found, egressSelections = [] } = decodeShape(document, egressShape);
   if (found === undefined) throw new Error("Object 'Kind' is missing");
-  if (found !== kind || !versions.includes(apiVersion)) {
-    throw new Error(
-      `no kind "${found}" is registered for version "${apiVersion}": ${versions[0]}, ${kind} is expected`,
-    );
-  }
+  expectKind({ apiVersion, kind: found }, kind, versions);
   const unknown = unknownFields(document, egressShape).map((path) => `unknown field ${JSON.stringify(path)}`);
   if (unknown.length > 0) throw new Error(`strict decoding error: ${unknown.join(', ')}`);
   return egressSelections;

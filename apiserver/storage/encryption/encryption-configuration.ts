@@ -1,4 +1,5 @@
 /** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' messages. */
+import { expectKind } from '../../../api/codec/expect-kind.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { encryptionShape } from '../../../api/meta/configuration-shapes.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
@@ -166,9 +167,6 @@ export const transformerFor = (
 ): ValueTransformer | undefined =>
   transformers.get(keyOf(resource)) ?? transformers.get(`*.${resource.group}`) ?? transformers.get('*.*');
 
-/** The second is the older name, with the same fields. */
-const knownKinds = ['apiserver.config.k8s.io/v1 EncryptionConfiguration', 'v1 EncryptionConfig'];
-
 /**
  * Returns the transformers of a parsed configuration. If it is invalid, throws an Error with the field path and the
  * reason, but never with secrets.
@@ -178,11 +176,8 @@ export function readEncryptionConfiguration(
   warn?: (field: string, why: string) => void,
 ): Transformers {
   const { apiVersion = '', kind = '', resources: rules = [] } = decodeShape(document, encryptionShape);
-  if (!knownKinds.includes(`${apiVersion} ${kind}`)) {
-    throw new Error(
-      `no kind "${kind}" is registered for version "${apiVersion}": apiserver.config.k8s.io/v1, EncryptionConfiguration is expected`,
-    );
-  }
+  const isLegacy = apiVersion === 'v1' && kind === 'EncryptionConfig';
+  if (!isLegacy) expectKind({ apiVersion, kind }, 'EncryptionConfiguration', ['apiserver.config.k8s.io/v1']);
   const errors =
     rules.length === 0
       ? [required('resources', atLeastOne('resources'))]
