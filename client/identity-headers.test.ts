@@ -73,7 +73,7 @@ void t.test('proxy-url: all connections go through the proxy', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-proxy-'));
   const file = join(folder, 'config');
   const { port } = proxy.address() as AddressInfo;
-  writeFileSync(file, kubeconfig('', `, proxy-url: "http://me:secret@127.0.0.1:${port}"`));
+  writeFileSync(file, kubeconfig('', `, proxy-url: "http://me:100%sure@127.0.0.1:${port}"`));
   const client = createKubeClient(loadKubeconfig(file));
   t.teardown(async () => {
     await client.close();
@@ -82,7 +82,7 @@ void t.test('proxy-url: all connections go through the proxy', async (t) => {
     rmSync(folder, { recursive: true, force: true });
   });
   t.match(await client.request('GET', '/livez'), { ok: true });
-  t.strictSame(tunnelled, [`127.0.0.1:1 Basic ${Buffer.from('me:secret').toString('base64')}`]);
+  t.strictSame(tunnelled, [`127.0.0.1:1 Basic ${Buffer.from('me:100%sure').toString('base64')}`]);
 
   writeFileSync(file, kubeconfig('', ', proxy-url: "ftp://me:secret@127.0.0.1:1"'));
   t.throws(() => loadKubeconfig(file), { message: /cluster "k": proxy-url must be .* not "ftp:..me:\(hidden\)@/ });

@@ -1,3 +1,4 @@
+import { proxyUrlOf } from '../base/net/environment-proxy.ts';
 import { shownUrl } from '../base/http/shown-url.ts';
 import { dirname, isAbsolute, join } from 'node:path';
 import { lookupTable } from '../base/lookup-table.ts';
@@ -244,7 +245,7 @@ function proxyOf(cluster: Cluster, fail: (what: string) => never): Pick<ClientCo
   if (!URL.canParse(proxyUrl) || !proxyProtocols.includes(new URL(proxyUrl).protocol)) {
     return fail(`proxy-url must be a URL that begins with http://, https:// or socks5://, not "${shownUrl(proxyUrl)}"`);
   }
-  return { proxyUrl };
+  return { proxyUrl: proxyUrlOf(proxyUrl) };
 }
 
 const resolveFromKubeconfig = (file: string, kubeconfigPath: string): string =>
