@@ -5,7 +5,7 @@ import { pause, secondsText, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
-import type { InjectionContext } from './injector.ts';
+import type { Injected, InjectionContext } from './injector.ts';
 import type { FaultEntry, PlannedFault } from './planned-fault.ts';
 import { allPods, runningPods } from './pod-faults.ts';
 import { isEvictableFrom } from './pod-moves.ts';
@@ -164,9 +164,7 @@ export class FaultRunner {
       const lastedMs = nowMs() - begun.fromMs;
       const isCut = signal.aborted && lastedMs < durationMs;
       const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
-      // do not prolong the fault after an interruption, because only a few seconds are left to heal it
-      const lingering = this.#run.signal.aborted ? undefined : injected.linger?.();
-      const lingered = lingering && (await unlessAborted(lingering, this.#run.signal).catch(() => undefined));
+      const lingered = await linger(injected, this.#run.signal);
       const note = [cut, lingered].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);
       const problem = await injected.heal();
@@ -192,5 +190,16 @@ export class FaultRunner {
     const isBack = replicas.length === 0 || (await this.#run.untilServing(replicas));
     const state = `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} ${isBack ? 'back' : 'not back yet'}`;
     tell('fault', faultKindOf(fault).verb === undefined && isBack ? `end of ${fault} (${detail})` : state);
+  }
+}
+
+/** Prolongs a fault, but not after an interruption, which leaves only a few seconds to heal it. */
+async function linger(injected: Injected, interruption: AbortSignal): Promise<string | undefined> {
+  if (injected.linger === undefined || interruption.aborted) return undefined;
+  try {
+    return await unlessAborted(injected.linger(), interruption);
+  } catch (error) {
+    if (interruption.aborted) return undefined;
+    throw error;
   }
 }
