@@ -19,19 +19,19 @@ async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<s
 }
 
 /**
- * Returns the cluster IDs of the peers that belong to another cluster. Returns an empty list if this member and its
- * other peers can still form a quorum.
+ * Returns the cluster IDs of the voters that belong to another cluster. Returns an empty list if the remaining
+ * voters can still form a quorum.
  */
 async function foreignClusterIds(
   { node, machine, clusterId }: MemberContext,
   callPeer: CallPeer,
 ): Promise<readonly string[]> {
-  const { members } = machine.state;
-  const others = [...members].filter(([id]) => id !== node.id);
+  const voters = [...machine.state.members].filter(([, { learner }]) => learner !== true);
+  const others = voters.filter(([id]) => id !== node.id);
   const clusters = await Promise.all(others.map(([, { peerUrls }]) => clusterAt(peerUrls, callPeer)));
   const foreignIds = clusters.filter((id) => id !== undefined && id !== idToHex(clusterId)) as string[];
-  const quorum = Math.floor(members.size / 2) + 1;
-  return members.size - foreignIds.length < quorum ? foreignIds : [];
+  const quorum = Math.floor(voters.length / 2) + 1;
+  return voters.length - foreignIds.length < quorum ? foreignIds : [];
 }
 
 /**
