@@ -80,10 +80,11 @@ export class Applier {
 
   /**
    * Restores a snapshot into the state machine. Queued entries wait, and those that the snapshot covers are dropped.
+   * Rejects if the applier stops first, because the caller must then keep the snapshot's file.
    */
   async restore(meta: SnapshotMeta, image: () => Promise<AsyncIterable<Uint8Array>>): Promise<void> {
     while (this.#busy !== undefined) await this.#busy;
-    if (this.#stopped) return;
+    if (this.#stopped) throw new Error('the member stopped before it restored the snapshot');
     const restoring = this.#restore(meta, image);
     this.#busy = restoring.catch(() => {});
     try {

@@ -135,6 +135,36 @@ void t.test(
   },
 );
 
+void t.test(
+  'a member that ends while a snapshot waits for its state machine restores it at the next start',
+  async (t) => {
+    const group = await startGroup(t, 3, { snapshotCount: 20, catchUpEntries: 5 });
+    await group.leader();
+    const { id, machine, member } = group.follower();
+    let failApply: ((error: Error) => void) | undefined;
+    Object.assign(machine, { apply: () => new Promise<void>((_, reject) => (failApply = reject)) });
+    await group.write(await group.leader(), 'first');
+    const fail = await eventually('the state machine is stuck', () => failApply);
+
+    group.drop = (_, to) => to === id;
+    const others = [...group.live.values()].filter((node) => node.id !== id);
+    for (let i = 0; i < 30; i++) await group.write(others[0]!, `value ${i}`);
+    for (const other of others) {
+      await group.write(other, 'last');
+      other.member.stateDurable(other.machine.flush());
+      await eventually('the log is compacted', () => other.member.status().snapshotIndex > 20 || undefined);
+    }
+    group.drop = undefined;
+    await eventually('the snapshot has replaced the log', () => member.status().snapshotIndex > 20 || undefined);
+
+    fail(new Error('no space left on device'));
+    await member.failed;
+    await group.crash(id);
+    const again = await group.open(id);
+    t.ok(again.machine.values.includes('last'));
+  },
+);
+
 void t.test('a failed restore ends the member, and the next start tries again', async (t) => {
   const { group, id } = await withLaggard(t);
   group.duringRestore = () => Promise.reject(new Error('the store is broken'));
