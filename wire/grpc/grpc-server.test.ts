@@ -1,8 +1,8 @@
 import * as grpc from '@grpc/grpc-js';
 import { spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
 import { namedLocalhost } from './grpc-js-client.ts';
@@ -396,4 +396,12 @@ each('a client gets every message that the handler sent, and then its status', a
     const { messages, code } = await outcome(bidi(client, method.path));
     t.strictSame({ sizes: messages.map(({ length }) => length), code }, planned);
   }
+});
+
+each('a regular file at the path of a unix socket is kept', async (t, kind) => {
+  const path = join(await mkdtemp(join(tmpdir(), 'kuorum-grpc-')), 'notes');
+  t.teardown(() => rm(dirname(path), { recursive: true, force: true }));
+  await writeFile(path, 'mine');
+  await t.rejects(serve(t, kind, [], { urls: [`unix://${path}`] }), { message: /EADDRINUSE/ });
+  t.equal(await readFile(path, 'utf8'), 'mine');
 });

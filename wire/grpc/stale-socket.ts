@@ -1,9 +1,9 @@
-import { unlink } from 'node:fs/promises';
+import { stat, unlink } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 
 /**
  * Deletes a socket file that a killed process has left, because it would prevent us from listening.
- * Keeps the file if a process still listens on it.
+ * Keeps the file if a process still listens on it, or if it is not a socket.
  */
 export async function removeStaleSocket(path: string): Promise<void> {
   const code = await new Promise<string | undefined>((resolve) => {
@@ -14,5 +14,5 @@ export async function removeStaleSocket(path: string): Promise<void> {
     });
     probe.once('error', (error: NodeJS.ErrnoException) => resolve(error.code));
   });
-  if (code === 'ECONNREFUSED') await unlink(path);
+  if (code === 'ECONNREFUSED' && (await stat(path)).isSocket()) await unlink(path);
 }
