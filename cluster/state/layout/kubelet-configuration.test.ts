@@ -77,3 +77,11 @@ void t.test('flags.kubelet overrides the file, and each value is parsed as the t
   t.throws(() => settingsOf(path, 'auto', '{ node-labels: a=b }'), /use nodes.groups/);
   t.end();
 });
+
+void t.test('0 means the default for maxPods and port in the file, but not for --max-pods', (t) => {
+  const path = join(t.testdir({ 'k.yaml': `${head}maxPods: 0\nport: 0\n` }), 'k.yaml');
+  t.hasStrict(settingsOf(path, 'auto'), { maxPods: 110, port: 10_250 });
+  t.equal(settingsOf(path, 'auto', '{ pods-per-core: 1 }').maxPods, 110);
+  t.equal(settingsOf(path, 'auto', '{ max-pods: 0 }').maxPods, 0);
+  t.end();
+});

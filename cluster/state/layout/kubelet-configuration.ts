@@ -67,7 +67,9 @@ function checked(text: string, folder: string, runtime: string): CheckedConfigur
 export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): CheckedConfiguration | undefined {
   const { kubeletConfig: path, runtime } = nodes;
   const read = (): CheckedConfiguration => checked(yamlText(readFileSync(path)), dirname(path), runtime);
-  const file = path === '' ? undefined : withErrorPrefix(`nodes.kubeletConfig: ${path}`, read);
+  let file = path === '' ? undefined : withErrorPrefix(`nodes.kubeletConfig: ${path}`, read);
+  // in the user's file, 0 means the default
+  if (file?.document['maxPods'] === 0) file = { ...file, document: { ...file.document, maxPods: undefined } };
   if (Object.keys(flags.kubelet).length === 0) return file;
   // JSON is YAML, too
   return withErrorPrefix('flags.kubelet', () =>
@@ -93,10 +95,15 @@ export const hasOldConfiguration = (config: ClusterConfig, node: NodePlace): boo
   readFileSync(copyIn(node), 'utf8') !== JSON.stringify(readKubeletConfiguration(config)?.document);
 
 /** Returns the settings that the node started with. */
-export const kubeletConfigurationOf = (node: NodePlace): KubeletSettings =>
-  existsSync(copyIn(node))
-    ? withErrorPrefix(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), clusterOwnedFields).settings)
-    : localSettings;
+export function kubeletConfigurationOf(node: NodePlace): KubeletSettings {
+  if (!existsSync(copyIn(node))) return localSettings;
+  return withErrorPrefix(copyIn(node), () => {
+    const text = readFileSync(copyIn(node), 'utf8');
+    const { settings } = settingsIn(text, clusterOwnedFields);
+    // in the copy, 0 comes from --max-pods=0, which means no pods
+    return (readYamlFile(text) as Document)['maxPods'] === 0 ? { ...settings, maxPods: 0 } : settings;
+  });
+}
 
 /** Returns the maximum time that the node takes to shut down its pods. */
 export const podShutdownMs = (node: NodePlace): number => shutdownMs(kubeletConfigurationOf(node));

@@ -30,6 +30,9 @@ const isEmpty = (value: unknown): boolean =>
   (Array.isArray(value) && value.length === 0) ||
   (isObject(value) && Object.values(value).every(isEmpty));
 
+/** Kubernetes replaces a 0 in these fields with the default. */
+const unsetIfZero: ReadonlySet<string> = new Set(['port', 'maxPods']);
+
 const names = Object.keys(fields);
 const hasFieldsBelow = (path: string): boolean => names.some((name) => name.startsWith(`${path}.`));
 
@@ -67,7 +70,7 @@ export function readConfiguration(source: string): ReadConfiguration {
   for (const [name, value] of fieldsIn(values)) {
     const field = Object.hasOwn(fields, name) ? (fields as Record<string, unknown>)[name] : undefined;
     if (field !== undefined) {
-      if (value === null || value === '') continue;
+      if (value === null || value === '' || (value === 0 && unsetIfZero.has(name))) continue;
       settings[name] = (field as Field<unknown>).read(name, value, ignored);
       given.add(name);
     } else if (withoutEffect.has(name)) {
