@@ -149,7 +149,7 @@ export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log
     maxTxnOps: values.number('max-txn-ops'),
     connections: {
       maxConcurrentCalls: values.number('max-concurrent-streams'),
-      keepAliveMs: values.number('grpc-keepalive-interval'),
+      keepAliveMs: values.number('grpc-keepalive-timeout') === 0 ? 0 : values.number('grpc-keepalive-interval'),
       keepAliveAnswerMs: values.number('grpc-keepalive-timeout'),
     },
     watchProgressMs: values.number('watch-progress-notify-interval'),

@@ -241,3 +241,17 @@ void t.test('a variable from a file with Windows line endings causes a warning',
   const { notices } = readSettings([], { ETCD_DATA_DIR: 'd\r' });
   t.match(notices[0]?.text, /^ETCD_DATA_DIR ends with a carriage return/);
 });
+
+void t.test('zeros mean what they mean in etcd', (t) => {
+  const read = (...args: string[]) => memberSettings(readSettings(args, {}));
+  t.equal(read('--grpc-keepalive-timeout=0s').connections?.keepAliveMs, 0);
+  for (const flag of [
+    '--max-concurrent-streams=0',
+    '--snapshot-catchup-entries=0',
+    '--warning-unary-request-duration=0s',
+    '--snapshot-count=0',
+    '--watch-progress-notify-interval=0s',
+  ])
+    t.strictSame(read(flag), read(), flag);
+  t.end();
+});

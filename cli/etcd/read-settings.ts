@@ -83,6 +83,15 @@ function gateOf(name: string, text: string): string {
   return `${olderGates[name]}=${String(readFlag({ name, type: 'boolean' }, text))}`;
 }
 
+/** etcd replaces a 0 in these flags with the default. */
+const unsetIfZero: ReadonlySet<string> = new Set([
+  'max-concurrent-streams',
+  'snapshot-catchup-entries',
+  'snapshot-count',
+  'warning-unary-request-duration',
+  'watch-progress-notify-interval',
+]);
+
 function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values: FlagValues; given: Set<string> } {
   const texts = new Map<string, string>();
   const gates: string[] = [];
@@ -113,7 +122,8 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
   }
   const values = new Map<string, FlagValue>();
   for (const flag of etcdFlags) {
-    const text = texts.get(flag.name) ?? flag.fallback;
+    let text = texts.get(flag.name) ?? flag.fallback;
+    if (text !== undefined && unsetIfZero.has(flag.name) && readFlag(flag, text) === 0) text = flag.fallback;
     if (text !== undefined) values.set(flag.name, readTableFlag(flag, text));
   }
   return { values: new FlagValues(etcdFlags, values), given: new Set(texts.keys()) };
