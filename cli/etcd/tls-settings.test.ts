@@ -42,3 +42,11 @@ void t.test('a list of cipher suites may name those of TLS 1.3, which are always
   t.equal(ciphersOf(['TLS_AES_256_GCM_SHA384', older]), ciphersOf([older]));
   t.end();
 });
+
+void t.test('the log warns that --auto-tls ignores a trusted CA', async (t) => {
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (_: unknown, text: string) => void warnings.push(text) };
+  const { values } = readSettings(['--auto-tls', '--trusted-ca-file=ca.crt'], {});
+  await tlsFrom(values, { prefix: '', urls: ['https://127.0.0.1:1'], dataDir: t.testdir() }, log);
+  t.strictSame(warnings, ['--trusted-ca-file has no effect with --auto-tls']);
+});

@@ -108,6 +108,8 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   warnOfPlainUrls(values, port, log);
   if (paths === undefined) return undefined;
   const { isSelfSigned, ...files } = paths;
+  if (isSelfSigned && values.optional(`${port.prefix}trusted-ca-file`) !== undefined)
+    log.warn({}, `--${port.prefix}trusted-ca-file has no effect with --${port.prefix}auto-tls`);
   const tls = await tlsFromFiles(files, log, allowed);
   const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
   const isRestricted = files.crl !== undefined || Object.values(allowed).flat().length > 0;
