@@ -39,3 +39,10 @@ void t.test('rangeSource names invalid flags', (t) => {
   for (const [given, words] of refused) t.throws(() => sourceOf({ ...allocate, ...given }), words);
   t.end();
 });
+
+void t.test('a mask size of 0 means the default', (t) => {
+  const zeros = { 'node-cidr-mask-size': 0, 'node-cidr-mask-size-ipv6': 0 };
+  const source = sourceOf({ ...allocate, ...zeros, 'cluster-cidr': ['10.244.0.0/16', 'fd00:244::/48'] });
+  t.hasStrict(source, { ranges: { maskSizes: [24, 64] } });
+  t.end();
+});

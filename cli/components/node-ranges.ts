@@ -27,14 +27,14 @@ export function rangeSource(values: FlagValues): RangeSource {
   if (allocator !== 'RangeAllocator')
     throw new UserError(`--cidr-allocator-type must be RangeAllocator or CloudAllocator, not "${allocator}"`);
   const clusterCidrs = clusterRanges(values);
-  const common = values.optional('node-cidr-mask-size');
-  if (common !== undefined && clusterCidrs.length > 1)
+  const common = values.number('node-cidr-mask-size');
+  if (common !== 0 && clusterCidrs.length > 1)
     throw new UserError('with two ranges use --node-cidr-mask-size-ipv4 and --node-cidr-mask-size-ipv6');
   const ranges: NodeRanges = {
     clusterCidrs,
     maskSizes: clusterCidrs.map((cidr) => {
       const family = cidrFamily(cidr) ?? 'IPv4';
-      return Number(values.optional(`node-cidr-mask-size-${family.toLowerCase()}`) ?? common ?? maskSizes[family]);
+      return values.number(`node-cidr-mask-size-${family.toLowerCase()}`) || common || maskSizes[family];
     }),
     serviceCidrs: values.list('service-cluster-ip-range'),
   };
