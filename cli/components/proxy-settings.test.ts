@@ -63,3 +63,15 @@ nodePortAddresses: null
   t.throws(() => settings({ config }), /a KubeProxyConfiguration of kubeproxy\.config\.k8s\.io\/v1alpha1 is expected/);
   t.end();
 });
+
+void t.test('proxySettings names nested fields that have no effect', (t) => {
+  const text = `apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+clientConnection: {kubeconfig: k, qps: 5, burst: 0}
+iptables: {masqueradeAll: true}
+nftables: {masqueradeAll: true, masqueradeBit: 13}`;
+  const { ignored } = settings({ config: join(t.testdir({ config: text }), 'config') });
+  t.strictSame(ignored, ['clientConnection.qps', 'iptables.masqueradeAll', 'nftables.masqueradeBit']);
+  t.end();
+});

@@ -71,6 +71,16 @@ function modeOf(name: string, mode: string): ProxyMode | undefined {
   throw new UserError(`${name} must be nftables or iptables, not "${mode}"`);
 }
 
+function ignoredIn(config: Readonly<Record<string, unknown>>, mode: ProxyMode | undefined): string[] {
+  return Object.entries(config).flatMap(([field, value]) => {
+    if (!used.has(field)) return isEmpty(value) ? [] : [field];
+    if (!isObject(value)) return [];
+    const usedBelow = ['clientConnection.kubeconfig', `${mode ?? field}.masqueradeAll`];
+    const given = Object.keys(value).filter((key) => !isEmpty(value[key]));
+    return given.map((key) => `${field}.${key}`).filter((name) => !usedBelow.includes(name));
+  });
+}
+
 function fromFile(path: string, nodeName: string): ProxySettings {
   const config = withErrorPrefix(`--config ${path}`, () => readYamlFile(yamlText(readFileSync(path))));
   if (!isObject(config) || config['kind'] !== kind || config['apiVersion'] !== apiVersion) {
@@ -93,7 +103,7 @@ function fromFile(path: string, nodeName: string): ProxySettings {
     masqueradesAll: sections.some((section) => isObject(section) && section['masqueradeAll'] === true),
     healthAddress: withPort(textOf(config['healthzBindAddress']) || '0.0.0.0', healthPort),
     metricsAddress: withPort(textOf(config['metricsBindAddress']) || '127.0.0.1', metricsPort),
-    ignored: Object.keys(config).filter((field) => !used.has(field) && !isEmpty(config[field])),
+    ignored: ignoredIn(config, mode),
   };
 }
 
