@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import fs, { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { hasProc } from '../../../base/system/process-table.ts';
-import { lockDataDir } from './data-dir-lock.ts';
+import { lockDataDir, readLocked } from './data-dir-lock.ts';
 
 async function tempDir(t: { teardown(fn: () => unknown): unknown }): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-lock-'));
@@ -83,4 +84,15 @@ void t.test('stale locks are recognized and removed', async (t) => {
     t.notOk((await readdir(dir)).includes(file), name);
     await lock.release();
   }
+});
+
+void t.test('readLocked respects the lock even if the disk has no room for a claim', async (t) => {
+  const dir = await tempDir(t);
+  const lock = await lockDataDir(dir);
+  t.capture(fs, 'writeFile', () => Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC' })));
+  syncBuiltinESMExports();
+  const read = () => readLocked(dir, () => Promise.resolve('data'));
+  await t.rejects(read(), { name: 'DataDirLockedError' });
+  await lock.release();
+  t.equal(await read(), 'data');
 });

@@ -68,10 +68,12 @@ export async function lockDataDir(dir: string): Promise<DataDirLock> {
   }
 }
 
-/** Runs `read` under the lock, or without it if the directory is not writable: then no member can be using it. */
+/** Runs `read` under the lock, or without it if the directory is read-only or full, and no process holds the lock. */
 export async function readLocked<T>(dir: string, read: () => Promise<T>): Promise<T> {
-  const lock = await lockDataDir(dir).catch((error: unknown) => {
+  const lock = await lockDataDir(dir).catch(async (error: unknown) => {
     if (error instanceof DataDirLockedError) throw error;
+    const holder = await livingRival(dir).catch(() => undefined); // `read` reports an unreadable directory
+    if (holder !== undefined) throw new DataDirLockedError(dir, holder.pid);
     return undefined;
   });
   try {
@@ -108,11 +110,11 @@ async function release(dir: string, mine: Claim): Promise<void> {
 }
 
 /** Returns the claim of another running process, and removes the claims of dead ones. */
-async function livingRival(dir: string, mine: Claim): Promise<Claim | undefined> {
+async function livingRival(dir: string, mine?: Claim): Promise<Claim | undefined> {
   let rival: Claim | undefined;
   for (const name of await readdir(dir)) {
     const match = /^lock\.(\d+)\.(\d+)\.([0-9a-f]{16})$/.exec(name);
-    if (match === null || name === mine.name) continue;
+    if (match === null || name === mine?.name) continue;
     const other = { name, pid: Number(match[1]), startTime: match[2]!, nonce: match[3]! };
     if (isAlive(other)) rival ??= other;
     else await unlink(join(dir, name)).catch(() => {});
