@@ -75,6 +75,9 @@ export class SnapshotExchange {
       const file = await snapshots.save(snapshot, chunks);
       await faultPoint?.('raftAfterSaveSnap');
       log.info({ from: offer.from, index: snapshot.index, term: snapshot.term, file }, 'received a snapshot');
+    } catch (error) {
+      log.warn({ from: offer.from, error: messageOf(error) }, 'could not receive a snapshot');
+      throw error;
     } finally {
       this.#receiving = false;
     }
