@@ -71,11 +71,11 @@ async function metadataOf(dir: string): Promise<WalMetadata> {
   return metadata as WalMetadata;
 }
 
-/** Checks that the entries' indexes and terms are in order and agree with the hard state and the last snapshot. */
-function* orderFaults(
-  { hardState, mark, entries, lastIndex, lastTerm }: OfflineLog,
-  dir: string,
-): Generator<RaftFault> {
+/**
+ * Checks that the entries' indexes and terms are in order and agree with the commit index and the last snapshot.
+ * Entries may have a higher term than the hard state, which is written after them and can be lost in a crash.
+ */
+function* orderFaults({ hardState, mark, entries, lastIndex }: OfflineLog, dir: string): Generator<RaftFault> {
   const fault = (what: string): RaftFault => ({ file: dir, offset: undefined, what });
   let { index, term } = mark.logStart;
   for (const entry of entries) {
@@ -83,9 +83,6 @@ function* orderFaults(
     if (entry.term < term)
       yield fault(`entry ${entry.index} has term ${entry.term}, but the entry before it has term ${term}`);
     ({ index, term } = entry);
-  }
-  if (hardState.term < lastTerm) {
-    yield fault(`the member is at term ${hardState.term}, but its log has entries of term ${lastTerm}`);
   }
   if (hardState.commit > lastIndex) {
     yield fault(`the commit index is ${hardState.commit}, but the log ends at ${lastIndex}`);

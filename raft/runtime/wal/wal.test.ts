@@ -8,6 +8,7 @@ import { systemDisk } from '../disk/disk.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Entry } from '../../core/types.ts';
 import { CorruptFileError, WrongDataDirError } from '../disk/disk-error.ts';
+import { checkRaft } from '../log/check-raft.ts';
 import { openWal } from './open-wal.ts';
 import type { OpenWalOptions } from './open-wal.ts';
 import type { SnapshotMark } from './payload.ts';
@@ -337,4 +338,18 @@ void t.test('after a failed write, the log acknowledges no more writes, and the 
   wal.append({ entries: [entry(3)] }, true, () => acknowledged++);
   await wal.close();
   t.equal(acknowledged, 0);
+});
+
+void t.test('the offline check finds no damage in a write that a crash has cut at any byte', async (t) => {
+  const dir = await tempDir(t);
+  const { wal } = await openWal(optionsFor(dir, { fsync: false }));
+  const start = wal.bytes;
+  await write(wal, { entries: range(2, 3, 2), hardState: { term: 2, vote: '', commit: 3 } });
+  await wal.close();
+  const faults = [];
+  for (let size = wal.bytes; size >= start; size--) {
+    await truncate(segmentFile(join(dir, 'wal'), 1, 2), size);
+    faults.push(...(await checkRaft(dir, () => Promise.resolve())).faults);
+  }
+  t.strictSame(faults, []);
 });
