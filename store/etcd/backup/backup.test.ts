@@ -1,9 +1,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
+import { planBolt, writeBolt } from '../../bolt/bolt-writer.ts';
+import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { BackupFile } from './backup-file.ts';
 import { bootstrapOf } from '../options/member-options.ts';
 import { startEtcdMember } from '../member/member.ts';
@@ -360,4 +362,32 @@ void t.test('a restore skips the v2 request that etcd 3.4 logs at each start', a
   const urls = ['http://127.0.0.1:1'];
   const bootstrap = bootstrapOf({ name: 'a', initialCluster: { a: urls }, initialAdvertisePeerUrls: urls });
   t.hasStrict(await restoreBackup({ file, dataDir: join(folder, 'a'), bootstrap }), { fromLog: 1, revision: 2 });
+});
+
+void t.test('a restore skips the writes in the WAL that etcd refused because of an alarm', async (t) => {
+  const folder = t.testdir({ snap: {}, wal: {} });
+  const file = join(folder, 'snap', 'db');
+  const urls = ['http://127.0.0.1:1'];
+  const bootstrap = bootstrapOf({ name: 'a', initialCluster: { a: urls }, initialAdvertisePeerUrls: urls });
+  const { activate, deactivate, get } = alarmAction;
+  const { noSpace, corrupt } = alarmKind;
+  const put = etcdLog.request.encode({ put: { key: bytes('k') } });
+  const remove = etcdLog.request.encode({ deleteRange: { key: bytes('k') } });
+  // field 10, with an AlarmRequest for member 7
+  const alarm = (action: number, kind: number) => Uint8Array.of(0x52, 6, 0x08, action, 0x10, 7, 0x18, kind);
+  const cases = [
+    { name: 'NOSPACE in the log', stored: [], log: [put, alarm(activate, noSpace), put, remove], fromLog: 2 },
+    { name: 'CORRUPT in the log', stored: [], log: [put, alarm(activate, corrupt), put, remove], fromLog: 1 },
+    { name: 'NOSPACE in the database', stored: [noSpace], log: [put, alarm(get, noSpace), put], fromLog: 0 },
+    { name: 'a disarmed alarm', stored: [noSpace], log: [put, alarm(deactivate, noSpace), put], fromLog: 1 },
+  ];
+  for (const { name, stored, log, fromLog } of cases) {
+    async function* entries() {
+      yield stored.map((kind) => ({ key: Uint8Array.of(0x08, 7, 0x10, kind), value: bytes('') }));
+    }
+    await writeFile(file, writeBolt(await planBolt([{ name: 'alarm', entries }])));
+    writeEtcdLog(folder, log);
+    const restored = await restoreBackup({ file, dataDir: join(folder, name), bootstrap, skipHashCheck: true });
+    t.hasStrict(restored, { fromLog, revision: 1 + fromLog }, name);
+  }
 });

@@ -2,8 +2,15 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
-import type { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
+import type {
+  AlarmRequest,
+  DeleteRangeRequest,
+  LeaseGrantRequest,
+  PutRequest,
+  TxnRequest,
+} from '../../../wire/proto/etcd-types.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
+import { alarmAction } from '../state-machine/alarms.ts';
 import type { LooseCommand } from '../state-machine/command.ts';
 
 /**
@@ -44,6 +51,7 @@ message Request {
   etcdserverpb.CompactionRequest compaction = 7;
   etcdserverpb.LeaseGrantRequest lease_grant = 8;
   etcdserverpb.LeaseRevokeRequest lease_revoke = 9;
+  etcdserverpb.AlarmRequest alarm = 10;
   Header header = 100;
   optional bytes auth_enable = 1000;
   optional bytes auth_disable = 1011;
@@ -76,6 +84,7 @@ interface Request {
   txn: TxnRequest | undefined;
   leaseGrant: LeaseGrantRequest | undefined;
   leaseRevoke: { ID: bigint } | undefined;
+  alarm: AlarmRequest | undefined;
 }
 
 const loaded = loadProto([...etcdProto, proto]);
@@ -144,7 +153,9 @@ const isAuth = (request: Record<string, unknown>): boolean =>
   Object.entries(request).some(([name, value]) => name.startsWith('auth') && value !== undefined);
 
 function commandOf(request: Request): LooseCommand | undefined {
-  const { header, put, deleteRange, txn, leaseGrant, leaseRevoke } = request;
+  const { header, put, deleteRange, txn, leaseGrant, leaseRevoke, alarm } = request;
+  // etcd also logs requests that only list alarms, and checks no permissions when it applies an alarm
+  if (alarm) return alarm.action === alarmAction.get ? undefined : { alarm };
   const caller = { user: header?.username ?? '', authRevision: header?.authRevision ?? 0 };
   if (put ?? deleteRange ?? txn ?? leaseGrant) return { ...caller, put, deleteRange, txn, leaseGrant };
   return leaseRevoke && { ...caller, leaseRevoke: { id: leaseRevoke.ID } };
@@ -155,8 +166,8 @@ export const logFolderOf = (file: string): string | undefined =>
   basename(file) === 'db' && basename(dirname(file)) === 'snap' ? join(dirname(file), '..', 'wal') : undefined;
 
 /**
- * Returns the changes of keys and leases that are in a real etcd's log but not yet in its database `file`, whose
- * applied index is `applied`. Returns none if the file is a snapshot or was copied without the log. Throws if an
+ * Returns the changes of keys, leases and alarms that are in a real etcd's log but not yet in its database `file`,
+ * whose applied index is `applied`. Returns none if the file is a snapshot or was copied without the log. Throws if an
  * unapplied entry changes users or roles: etcd must then be started and stopped once, to apply that entry.
  */
 export function unappliedChanges(file: string, applied: number): readonly LooseCommand[] {

@@ -5,9 +5,11 @@ import { rm, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { hasContent, moveContentUp, restoringName } from '../../../base/files/data-folder.ts';
 import { syncToDisk } from '../../../base/files/write-whole.ts';
+import type { AlarmMember } from '../../../wire/proto/etcd-types.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
+import { alarmAction } from '../state-machine/alarms.ts';
 import { applyChanges } from '../state-machine/apply-changes.ts';
 import { authKey } from '../state-machine/auth-records.ts';
 import { BackupFile } from './backup-file.ts';
@@ -68,6 +70,7 @@ const firstIndex = 1;
 /** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
 const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
+const alarmCodec = etcd.codec<AlarmMember>('etcdserverpb.AlarmMember');
 
 class Counts {
   records = 0;
@@ -108,6 +111,13 @@ function* authOf(backup: BackupFile): Generator<BackendEntry> {
     revision: revision?.length === 8 ? Number(revision.readBigUInt64BE()) : 1,
   };
   yield { key: authKey, value: jsonValue(meta) };
+}
+
+/** Yields commands that raise the backup's alarms, so that a replay of etcd's log refuses the same writes as etcd. */
+function* alarmCommands(backup: BackupFile): Generator<LooseCommand> {
+  for (const { key } of backup.entries(bucketName.alarm)) {
+    yield { alarm: { ...alarmCodec.decode(key), action: alarmAction.activate } };
+  }
 }
 
 /** Returns the identity of a restored member. `sha256` is the checksum of the backup. */
@@ -151,7 +161,9 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
   const backend = await LevelBackend.open(join(directory, 'store'));
   try {
     await backend.replace(inBatches(entries()));
-    if (logChanges.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, logChanges));
+    if (logChanges.length > 0) {
+      ({ meta, changes: fromLog } = await applyChanges(backend, [...alarmCommands(backup), ...logChanges]));
+    }
     if (fromLog > 0) sha256 = hashWith(sha256, logChanges);
     const identity = restoredIdentity(bootstrap, sha256, options.salt);
     // bump last, because transactions in etcd's log compare the revisions of the writes before them
