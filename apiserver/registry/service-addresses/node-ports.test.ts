@@ -43,3 +43,24 @@ void t.test('the lowest node ports stay free for Services that request a specifi
   const { spec } = (await server.admin.request('POST', services, { body })).json as Service;
   t.equal(Math.min(...spec!.ports!.map(({ nodePort }) => nodePort!)), 31016);
 });
+
+void t.test('the node port of a Service that kube-apiserver wrote is not allocated again', async (t) => {
+  const etcdClient = new MemoryEtcd().client();
+  const service = (name: string, nodePort?: number) => ({
+    kind: 'Service',
+    apiVersion: 'v1',
+    metadata: { name, namespace: 'default' },
+    spec: { type: 'NodePort', ports: [{ port: 80, nodePort }] },
+  });
+  const value = Buffer.from(JSON.stringify(service('old', 31000)));
+  await etcdClient.write({ guards: [], operations: [{ put: { key: '/registry/services/specs/default/old', value } }] });
+  const server = await startTestServer({ etcdClient, serviceNodePorts: { first: 31000, last: 31000 } });
+  t.teardown(() => server.stop());
+  const create = async (name: string, nodePort?: number) =>
+    (await server.admin.request('POST', services, { body: service(name, nodePort) })).status;
+
+  t.equal(await create('requested', 31000), 422);
+  t.equal(await create('any'), 500, 'the range is full');
+  await server.admin.request('DELETE', `${services}/old`);
+  t.equal(await create('successor', 31000), 201);
+});

@@ -118,7 +118,24 @@ export class ServiceAddresses implements Allocator {
     if (!needsMore) return { ports: own, revision: 0 };
     const range = this.#allPortKeys();
     const { kvs, revision } = await this.#options.client.range({ ...range, keysOnly: true });
-    return { ports: new Set(kvs.map(({ key }) => Number(key.slice(range.key.length)))), revision };
+    const reserved = new Set(kvs.map(({ key }) => Number(key.slice(range.key.length))));
+    return { ports: new Set([...reserved, ...(await this.#unreservedPorts(reserved))]), revision };
+  }
+
+  /** Returns the node ports of Services that kube-apiserver wrote. It creates no keys for them. */
+  async #unreservedPorts(reserved: ReadonlySet<number>): Promise<number[]> {
+    const { client, services } = this.#options;
+    const { prefix } = services;
+    const owners = [...services.range(prefix)].filter(({ object }) =>
+      nodePortsOf(object).some((port) => !reserved.has(port)),
+    );
+    if (owners.length === 0) return [];
+    // the cache may still show a Service that has just released its ports
+    const { kvs } = await client.range({ key: prefix, rangeEnd: prefixEnd(prefix), keysOnly: true });
+    const revisions = new Map(kvs.map(({ key, modRevision }) => [key, modRevision]));
+    return owners.flatMap(({ key, modRevision, object }) =>
+      revisions.get(key) === modRevision ? nodePortsOf(object) : [],
+    );
   }
 
   async #isTaken(key: string): Promise<boolean> {
