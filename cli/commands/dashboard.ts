@@ -62,7 +62,9 @@ const untilEnded = (): { ended: Promise<void>; end: () => void } => {
 export async function dashboard(flags: DashboardFlags): Promise<void> {
   const isNamed = flags.dataDir !== undefined || flags.file !== undefined;
   const own = folderCluster(flags);
-  const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
+  const paths = isNamed
+    ? chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, {})
+    : chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, process.env, flags.context);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
   // the kubeconfig may point to a different cluster than the one that belongs to the project folder
   const isOwn = own !== undefined && config.servers[0] === own.balancerUrl && !isSingleProcess(own);

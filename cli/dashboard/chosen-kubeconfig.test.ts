@@ -4,7 +4,7 @@ import t from 'tap';
 import { chosenKubeconfigs } from './chosen-kubeconfig.ts';
 
 void t.test('chosenKubeconfigs prefers the kubeconfig that the user has named', (t) => {
-  const folder = t.testdir({ own: '' });
+  const folder = t.testdir({ own: 'contexts: [{ name: kuorum, context: {} }]' });
   mkdirSync(join(folder, 'home'));
   const own = join(folder, 'own');
   const home = { HOME: join(folder, 'home') };
@@ -16,5 +16,7 @@ void t.test('chosenKubeconfigs prefers the kubeconfig that the user has named', 
     [join(home.HOME, '.kube', 'config')],
     "kubectl's default kubeconfig",
   );
+  t.strictSame(chosenKubeconfigs(undefined, own, home, 'kuorum'), [own]);
+  t.strictSame(chosenKubeconfigs(undefined, own, home, 'staging'), [join(home.HOME, '.kube', 'config')]);
   t.end();
 });
