@@ -199,7 +199,7 @@ function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer
 
 function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
-  const { exitCode = 0, reason = '', message = '' } = lastExitOf(status);
+  const { exitCode = 0, reason = '', message = '', startedAt } = lastExitOf(status);
   const { name } = container;
   const events = cluster.events(pod, container.name);
   const log = { container: name, previous: status.state?.terminated === undefined };
@@ -223,7 +223,9 @@ function lastExitCause(own: PodContainer): Cause {
   // itself
   const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(` ${name} failed`));
   const probe = killed && probeCause(container, path, /startup/i.test(killed.message) ? 'startup' : 'liveness', events);
-  if (probe) return { ...probe, log };
+  // an older event is not enough to clear the probe, because the kubelet drops events that come too often
+  const hasCrashedSince = msBetween(killed?.lastAt, startedAt) > 0 && !stopCodes.includes(exitCode);
+  if (probe && !hasCrashedSince) return { ...probe, log };
   if (exitCode === 0) {
     const why = `${subject} finished without an error, but it should keep running.${restarts}`;
     return bad(

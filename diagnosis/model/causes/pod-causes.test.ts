@@ -152,6 +152,17 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.livenessProbe',
   },
   {
+    name: 'a crash long after a failed liveness check',
+    ...crashing,
+    last: { terminated: { exitCode: 1, startedAt: ago(20), finishedAt: ago(10) } },
+    container: { livenessProbe: {} },
+    events: [
+      event('Unhealthy', 'Liveness probe failed: HTTP probe failed with statuscode: 500'),
+      event('Killing', 'Container app failed liveness probe'),
+    ].map((each) => ({ ...each, lastTimestamp: ago(200) })),
+    what: 'keeps crashing with exit code 1',
+  },
+  {
     name: 'a command that the image lacks',
     container: { command: ['/app'] },
     state: waiting('RunContainerError', 'exec: "/app": stat /app: no such file or directory'),
