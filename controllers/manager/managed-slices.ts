@@ -34,16 +34,20 @@ export class ManagedSlices implements Source {
   subscribe(enqueue: Enqueue): void {
     const wake = (...slices: EndpointSlice[]): void =>
       slices.flatMap((slice) => this.#keysOf(slice)).forEach((key) => enqueue(key));
+    const deleted = (slice: EndpointSlice): void => {
+      for (const key of this.#keysOf(slice)) this.#expectations.deletionObserved(key, slice.metadata?.uid ?? '');
+      wake(slice);
+    };
     this.#informer.addHandlers({
       added: (slice) => {
         for (const key of this.#keysOf(slice)) this.#expectations.creationObserved(key);
         wake(slice);
       },
-      updated: wake,
-      deleted: (slice) => {
-        for (const key of this.#keysOf(slice)) this.#expectations.deletionObserved(key, slice.metadata?.uid ?? '');
-        wake(slice);
+      updated: (...slices) => {
+        slices.filter(isLeaving).forEach(deleted); // a finalizer may keep a deleted slice for any time
+        wake(...slices);
       },
+      deleted,
     });
   }
 

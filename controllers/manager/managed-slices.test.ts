@@ -1,0 +1,18 @@
+import t from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { managedByLabel, serviceNameLabel } from './endpointslice/plan.ts';
+import { ManagedSlices } from './managed-slices.ts';
+
+void t.test('a deleted slice that a finalizer keeps does not hold up its Service', async (t) => {
+  let handlers;
+  const informer = { addIndex() {}, addHandlers: (given) => (handlers = given) };
+  const client = { resource: () => ({ delete: () => Promise.resolve({}) }) };
+  const slices = new ManagedSlices({ clock: systemClock, informers: { informer: () => informer }, client }, 'us');
+  slices.subscribe(() => {});
+  const labels = { [serviceNameLabel]: 'web', [managedByLabel]: 'us' };
+  const metadata = { name: 'web-1', namespace: 'shop', uid: '1', labels };
+  await slices.apply('shop/web', {}, { create: [], update: [], remove: [{ metadata }] });
+  t.notOk(slices.isCurrent('shop/web'));
+  handlers.updated({ metadata }, { metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } });
+  t.ok(slices.isCurrent('shop/web'));
+});
