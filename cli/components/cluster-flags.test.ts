@@ -37,6 +37,9 @@ void t.test('an API server flag does not change how the server connects to the n
   await ensurePki(layout, false);
   const { apiServer } = readClusterFlags(layout, { flags: { 'kube-apiserver': { 'event-ttl': '5m' } } }, silentLog);
   t.strictSame(Object.keys(apiServer ?? {}), ['authorizers', 'eventTtlSeconds']);
+  const flags = { 'kube-apiserver': { 'kubelet-preferred-address-types': 'InternalDNS' } };
+  const types = readClusterFlags(layout, { flags }, silentLog).apiServer?.kubeletClient?.preferredAddressTypes;
+  t.strictSame(types, ['InternalDNS', 'InternalIP', 'ExternalIP', 'Hostname'], 'unless it names address types');
 });
 
 void t.test('invalid flag values are refused even if the cluster has no files yet', async (t) => {

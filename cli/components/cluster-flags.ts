@@ -82,7 +82,6 @@ function ownFlags({ replicas, pkiDir, config }: Layout, { controllers, flags }: 
     'kubelet-client-certificate': file('apiserver-kubelet-client.crt'),
     'kubelet-client-key': file('apiserver-kubelet-client.key'),
     'kubelet-certificate-authority': file('ca.crt'),
-    'kubelet-preferred-address-types': 'InternalIP,ExternalIP,Hostname',
     'feature-gates': config.apiServer.featureGates,
     'runtime-config': config.apiServer.runtimeConfig,
     ...(controllers === false && { 'disable-admission-plugins': 'ServiceAccount' }),
@@ -93,7 +92,8 @@ function apiserverFlagsOf(layout: Layout, options: ComponentOptions): ApiserverS
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const taken = Object.keys(flags).find((name) => reservedFlags.has(name));
   if (taken !== undefined) throw new UserError(`the cluster itself sets --${taken} of kube-apiserver`);
-  const settings = readApiserverFlags([...ownFlags(layout, options), ...argsOf(flags)]);
+  const fallbackTypes = '--kubelet-preferred-address-types=InternalIP,ExternalIP,Hostname';
+  const settings = readApiserverFlags([...ownFlags(layout, options), ...argsOf(flags), fallbackTypes]);
   const ignored = standaloneFlags.filter((name) => settings.given.has(name)).map((name) => `--${name}`);
   if (ignored.length === 0) return settings;
   const text = 'these flags have no effect here, only with `kuorum apiserver`';
