@@ -44,6 +44,7 @@ const electionFlags: readonly Flag[] = [
 
 const controllersFlag: Flag = {
   name: 'controllers',
+  accumulates: true,
   type: 'list',
   fallback: '*',
   text: 'controllers to run: * for all, foo to add one, -foo to leave one out',
