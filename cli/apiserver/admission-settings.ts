@@ -96,7 +96,8 @@ function configurationFrom(
       continue;
     }
     if (!enabled.includes(name)) warn(`plugins[${i}]`, `the plugin ${name} is disabled`);
-    const given = own ? parsed(resolve(dirname(path), own)) : configuration;
+    if (own && configuration) warn(`plugins[${i}].path`, 'the inline configuration overrides it');
+    const given = own && !configuration ? parsed(resolve(dirname(path), own)) : configuration;
     if (name !== 'PodSecurity') {
       const found = manifestsFrom(name, given, log);
       if (found !== undefined) manifests[name] = found;

@@ -385,3 +385,13 @@ void t.test('the refusal of a wrong kind names the expected one', (t) => {
   }
   t.end();
 });
+
+void t.test('an admission plugin’s inline configuration overrides its path', (t) => {
+  const configuration = head('PodSecurityConfiguration', 'pod-security.admission.config.k8s.io/v1');
+  const plugins = [{ name: 'PodSecurity', path: 'missing.yaml', configuration }];
+  const fields: unknown[] = [];
+  const log = { ...silentLog, warn: ({ field }: { field?: string }) => fields.push(field) };
+  load('admission-control-config-file', { ...head('AdmissionConfiguration'), plugins }, log);
+  t.strictSame(fields, ['plugins[0].path']);
+  t.end();
+});
