@@ -101,6 +101,7 @@ function requireAll(given: ReadonlySet<string>): void {
 
 /** Flags that take effect only together with another flag: a pattern for their names, and the flags that they need. */
 const dependencies: readonly (readonly [dependents: RegExp, ...oneOf: string[]])[] = [
+  [/^etcd-(cert|key)file$/, 'etcd-cafile'],
   [/^oidc-/, 'oidc-issuer-url'],
   [/^requestheader-/, 'requestheader-client-ca-file'],
   [/^authentication-token-webhook-/, 'authentication-token-webhook-config-file'],
