@@ -65,13 +65,13 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   };
   /** the timeout for requests that are not streams; default 60 s */
   readonly requestTimeoutMs?: number;
-  /** a watch ends after a random time between this value and twice this value; default 1800 s */
+  /** a watch ends after a random time between this value and twice this value, or never if 0; default 1800 s */
   readonly watchSecondsMin?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect; default 0 */
   readonly goawayChance?: number;
   /** how long to keep serving once shutdown begins; /readyz fails during that time; default 0 */
   readonly shutdownDelayMs?: number;
-  /** how long events live; default an hour */
+  /** how long events live; 0 means forever; default an hour */
   readonly eventTtlSeconds?: number;
   readonly log?: Log;
 }

@@ -47,7 +47,9 @@ function live<T>(storages: Storages, entry: ResourceEntry): LiveObjects<T> {
 
 export function createFairness(limits: Limits = limitsDefault, storages: Storages, log: Log): Fairness {
   const { readsMax, changesMax, fairness } = limits;
-  if (!fairness) {
+  if (!fairness || readsMax + changesMax === 0) {
+    if (fairness)
+      log.warn({}, 'both in-flight limits are 0, so priority and fairness is off and requests are unlimited');
     return {
       stage: inFlightStage(readsMax, changesMax),
       routes: [],

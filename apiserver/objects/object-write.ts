@@ -100,7 +100,7 @@ export const withLease = <T>(
   { entry, services }: Pick<ObjectWrite, 'entry' | 'services'>,
   write: (lease: string | undefined) => Promise<T>,
 ): Promise<T> => {
-  if (entry.ttlSeconds === undefined) return write(undefined);
+  if (entry.ttlSeconds === undefined || services.eventTtlSeconds === 0) return write(undefined);
   // Events are the only kind with `ttlSeconds`, so we can apply `eventTtlSeconds` without checking the kind
   return services.leases.write(services.eventTtlSeconds ?? entry.ttlSeconds, write);
 };

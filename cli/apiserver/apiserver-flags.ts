@@ -50,8 +50,7 @@ const load: readonly TableFlag[] = [
   count(
     'min-request-timeout',
     1800,
-    'minimum lifetime of a watch in seconds; each watch lasts a random time between this and twice this',
-    1,
+    'minimum lifetime of a watch in seconds; each watch lasts a random time between this and twice this; 0 means no limit',
   ),
   {
     name: 'goaway-chance',
@@ -73,7 +72,7 @@ const etcd: readonly TableFlag[] = [
     'EncryptionConfiguration file, which says which resources are encrypted in the store, and how',
   ),
   toggle('encryption-provider-config-automatic-reload', 'reload that file when it changes'),
-  time('event-ttl', '1h', 'how long to keep events', 1000),
+  time('event-ttl', '1h', 'how long to keep events; 0 keeps them forever'),
 ];
 
 const serving: readonly TableFlag[] = [

@@ -268,6 +268,13 @@ void t.test('a flag that needs another flag causes a warning without it', (t) =>
   for (const flag of ['--oidc-groups-claim', '--audit-policy-file', '--encryption-provider-config-automatic-reload']) {
     t.strictSame(warned(`${flag}=true`), [{ flags: [flag] }]);
   }
+  t.strictSame(warned('--etcd-certfile=c', '--etcd-keyfile=k'), [{ flags: ['--etcd-certfile', '--etcd-keyfile'] }]);
   t.strictSame(warned('--oidc-groups-claim=g', '--oidc-issuer-url=https://a', '--audit-log-path='), []);
+  t.end();
+});
+
+void t.test('--event-ttl and --min-request-timeout accept 0', (t) => {
+  const settings = serverSettings(readApiserverFlags([store, '--event-ttl=0', '--min-request-timeout=0']));
+  t.hasStrict(settings, { eventTtlSeconds: 0, watchSecondsMin: 0 });
   t.end();
 });

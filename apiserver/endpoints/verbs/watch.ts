@@ -198,7 +198,7 @@ function run(
   };
   const unsubscribe = cache.subscribe({ event: onEvent, progress: bookmark, reset }, watchedKey(request));
   const secondsMin = services.watchSecondsMin ?? watchTimeoutSecondsMin;
-  const seconds = options.timeoutSeconds || secondsMin * (1 + systemRandom.next());
+  const seconds = options.timeoutSeconds || secondsMin * (1 + systemRandom.next()) || Infinity;
   const cancelTimeout = services.clock.after(seconds * 1000, () => {
     bookmark();
     close();
