@@ -61,6 +61,8 @@ export function kubeletSettings(values: FlagValues, log: Log): KubeletSettings {
     }
     const result = merged as unknown as KubeletSettings;
     thresholdsOf(result);
+    if (result.serverTLSBootstrap && result.tlsCertFile)
+      log.warn({}, 'serverTLSBootstrap has no effect with tlsCertFile');
     return result;
   } catch (error) {
     if (path === undefined || error instanceof UserError) throw error;
