@@ -8,7 +8,9 @@ import { proxySettings, type ProxySettings } from './proxy-settings.ts';
 
 const settings = (given: Readonly<Record<string, string | readonly string[]>>): ProxySettings => {
   const defaults = proxyFlags.map(({ name, fallback }) => [name, fallback] as const);
-  return proxySettings(new FlagValues(proxyFlags, new Map([...defaults, ...Object.entries(given)])));
+  return proxySettings(
+    new FlagValues(proxyFlags, new Map([...defaults, ...Object.entries(given)]), new Set(Object.keys(given))),
+  );
 };
 
 void t.test('proxySettings reads flags', (t) => {
@@ -55,6 +57,7 @@ nodePortAddresses: null
   });
   write('clientConnection: {kubeconfig: k}\nhostnameOverride: Rack-1\niptables: {masqueradeAll: true}');
   t.hasStrict(settings({ config }), { nodeName: 'rack-1', masqueradesAll: true });
+  t.strictSame(settings({ config, 'proxy-mode': 'iptables', 'hostname-override': 'n' }).ignored, ['--proxy-mode']);
   write('mode: ipvs\nclientConnection: {kubeconfig: k}');
   t.throws(() => settings({ config }), /mode must be nftables or iptables, not "ipvs"/);
   write('');

@@ -29,7 +29,7 @@ export interface ProxySettings {
   readonly healthAddress: string;
   /** such as `127.0.0.1:10249`, or '' for none */
   readonly metricsAddress: string;
-  /** fields of the configuration file that have no effect here */
+  /** fields of the configuration file that have no effect here, and flags that the file overrides */
   readonly ignored: readonly string[];
 }
 
@@ -48,6 +48,16 @@ const used: ReadonlySet<string> = new Set([
   'nftables',
   'nodePortAddresses',
 ]);
+
+const overriddenFlags = [
+  'kubeconfig',
+  'cluster-cidr',
+  'nodeport-addresses',
+  'proxy-mode',
+  'masquerade-all',
+  'healthz-bind-address',
+  'metrics-bind-address',
+];
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
@@ -114,7 +124,8 @@ export function proxySettings(values: FlagValues): ProxySettings {
   const file = values.optional('config');
   if (file !== undefined) {
     const settings = fromFile(file, nodeName);
-    return own === undefined ? settings : { ...settings, nodeName };
+    const overridden = overriddenFlags.filter((name) => values.isGiven(name)).map((name) => `--${name}`);
+    return { ...settings, ...(own !== undefined && { nodeName }), ignored: [...settings.ignored, ...overridden] };
   }
   const kubeconfig = values.optional('kubeconfig');
   if (kubeconfig === undefined) throw new UserError('--kubeconfig or --config is required');

@@ -20,7 +20,8 @@ export async function runProxy(values: FlagValues): Promise<void> {
   const { startServiceProxy } = await import('../../node/proxy/service-proxy.ts');
   exitOnUncaughtError(log);
   noteIgnored(foreignProxyFlags, values, log);
-  if (ignored.length > 0) log.info({ fields: ignored }, 'these fields of the configuration file have no effect');
+  if (ignored.length > 0)
+    log.info({ fields: ignored }, 'these fields of --config, or flags that it overrides, have no effect');
   const client = clientOf(kubeconfig, 'kuorum-proxy');
   const { installedMode } = await import('../../node/proxy/choose-backend.ts');
   const { ProxyMetrics, serveMetrics } = await import('../../node/proxy/proxy-metrics.ts');
