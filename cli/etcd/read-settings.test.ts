@@ -255,3 +255,10 @@ void t.test('zeros mean what they mean in etcd', (t) => {
     t.strictSame(read(flag), read(), flag);
   t.end();
 });
+
+void t.test('only feature gates without effect cause a notice', (t) => {
+  const gates = '--feature-gates=FastLeaseKeepAlive=false,CompactHashCheck=true,LeaseCheckpoint=false';
+  const noted = readSettings([gates], {}).notices.map(({ fields }) => fields);
+  t.strictSame(noted, [{ gate: 'FastLeaseKeepAlive' }]);
+  t.end();
+});

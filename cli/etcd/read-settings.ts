@@ -7,6 +7,7 @@ import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
 import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags, olderGates, olderNames } from './etcd-flags.ts';
+import { readFeatureGates } from './feature-gates.ts';
 import { foreignFlags } from './foreign-flags.ts';
 import { readGoFlags } from './go-flags.ts';
 import type { GivenFlag } from './go-flags.ts';
@@ -120,6 +121,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
     if (texts.has('feature-gates')) throw new UserError('--feature-gates and older --experimental- flags are both set');
     texts.set('feature-gates', gates.join(','));
   }
+  readFeatureGates(texts.get('feature-gates') ?? '', notices);
   const values = new Map<string, FlagValue>();
   for (const flag of etcdFlags) {
     let text = texts.get(flag.name) ?? flag.fallback;
