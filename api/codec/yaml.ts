@@ -28,14 +28,23 @@ export interface ParsedYaml {
 
 const refusal = (text: string, cause?: unknown): JsonSyntaxError => new JsonSyntaxError(`yaml: ${text}`, { cause });
 
+/** The private members of a Lexer that `lenientLexer` uses. */
+interface LexerInternals {
+  indentNext: number;
+  readonly flowLevel: number;
+  peek(length: number): string;
+  parseQuotedScalar: () => Generator<string, unknown>;
+  parseFlowCollection: () => Generator<string, unknown>;
+  charAt: (offset: number) => string | undefined;
+}
+
 /**
- * go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it. The package `yaml` has no
- * option for that, so this function patches its lexer.
+ * go-yaml accepts more than the package `yaml`, such as any indentation inside quotes and brackets, and manifests rely
+ * on it. The package has no option for that, so this function patches its lexer.
  */
 function lenientLexer(): Lexer {
   const lexer = new Lexer();
-  type Step = () => Generator<string, unknown>;
-  const inner = lexer as unknown as { indentNext: number; parseQuotedScalar: Step; parseFlowCollection: Step };
+  const inner = lexer as unknown as LexerInternals;
   for (const name of ['parseQuotedScalar', 'parseFlowCollection'] as const) {
     const step = inner[name];
     inner[name] = function* () {
@@ -46,6 +55,10 @@ function lenientLexer(): Lexer {
       return next;
     };
   }
+  const { charAt } = inner;
+  // the single dash in `[wget, -O, -]` is a string, so hide it from the lexer's check for indicators
+  inner.charAt = (offset) =>
+    offset === 0 && inner.flowLevel > 0 && /^-[,\]}]/.test(inner.peek(2)) ? '' : charAt.call(inner, offset);
   return lexer;
 }
 
