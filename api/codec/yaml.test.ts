@@ -54,6 +54,11 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
     ['an anchor with 300 aliases', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
     ['under-indented lines in brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
     ['under-indented lines in quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
+    [
+      'an unindented comment before a value',
+      'b:\n  c:\n#old\n    x\n  d:\n\n# old\n    z\n  e: 1',
+      { c: 'x', d: 'z', e: 1 },
+    ],
     ['a dash as a value in brackets', 'b: [wget, -O, -, {c: -}, -]', ['wget', '-O', '-', { c: '-' }, '-']],
   ];
   for (const [name, text, b] of cases) t.strictSame((parseYaml(text).value as { b: unknown }).b, b, name);

@@ -33,6 +33,8 @@ interface LexerInternals {
   indentNext: number;
   readonly flowLevel: number;
   peek(length: number): string;
+  atLineEnd(): boolean;
+  parseLineStart: () => Generator<string, unknown>;
   parseQuotedScalar: () => Generator<string, unknown>;
   parseFlowCollection: () => Generator<string, unknown>;
   charAt: (offset: number) => string | undefined;
@@ -55,10 +57,18 @@ function lenientLexer(): Lexer {
       return next;
     };
   }
-  const { charAt } = inner;
+  const { charAt, parseLineStart } = inner;
   // the single dash in `[wget, -O, -]` is a string, so hide it from the lexer's check for indicators
   inner.charAt = (offset) =>
     offset === 0 && inner.flowLevel > 0 && /^-[,\]}]/.test(inner.peek(2)) ? '' : charAt.call(inner, offset);
+  // a comment or an empty line between a key and its value does not end the indented block
+  inner.parseLineStart = function* () {
+    const { indentNext } = inner;
+    const isBlank = inner.atLineEnd();
+    const next = yield* parseLineStart.call(inner);
+    if (isBlank) inner.indentNext = indentNext;
+    return next;
+  };
   return lexer;
 }
 
