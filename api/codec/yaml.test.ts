@@ -54,6 +54,7 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
     ['an anchor with 300 aliases', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
     ['under-indented lines in brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
     ['under-indented lines in quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
+    ['an escaped apostrophe', String.raw`b: ["it\'s", "\\'", '\', a\']`, ["it's", "\\'", '\\', "a\\'"]],
     [
       'an unindented comment before a value',
       'b:\n  c:\n#old\n    x\n  d:\n\n# old\n    z\n  e: 1',

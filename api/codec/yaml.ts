@@ -72,10 +72,14 @@ function lenientLexer(): Lexer {
   return lexer;
 }
 
+/** go-yaml accepts the escape `\'` in double quotes, which YAML does not define. */
+const withPlainApostrophes = (lexeme: string): string =>
+  lexeme.startsWith('"') ? lexeme.replaceAll(/\\./g, (escape) => (escape === "\\'" ? "'" : escape)) : lexeme;
+
 function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  for (const lexeme of lenientLexer().lex(text)) yield* parser.next(lexeme);
+  for (const lexeme of lenientLexer().lex(text)) yield* parser.next(withPlainApostrophes(lexeme));
   yield* parser.end();
 }
 
