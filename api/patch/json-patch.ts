@@ -15,7 +15,7 @@ export const operationsMax = 10_000;
 const copiedLengthMax = 3 * 1024 * 1024;
 
 const typeName = (value: unknown): string =>
-  isObject(value) ? 'object' : value === null ? 'null' : typeof value === 'boolean' ? 'bool' : typeof value;
+  isObject(value) ? 'object' : typeof value === 'boolean' ? 'bool' : typeof value;
 
 const unescaped = (part: string): string => part.replaceAll('~1', '/').replaceAll('~0', '~');
 
@@ -86,6 +86,7 @@ export function applyJsonPatch(
   patch: unknown,
   refuse: (why: string) => Error = newUnprocessablePatch,
 ): unknown {
+  if (patch === null) return clone(document); // Go clients encode a nil slice of operations as null
   if (!Array.isArray(patch)) {
     throw newBadRequest(`json: cannot unmarshal ${typeName(patch)} into Go value of type jsonpatch.Patch`);
   }

@@ -288,3 +288,8 @@ void t.test('a list item that replaces a deleted one comes after the items that 
   t.strictSame(patched(), { initContainers: named('new', 'injected', 'old') });
   t.end();
 });
+
+void t.test('a JSON patch of null changes nothing', (t) => {
+  t.strictSame(applyJsonPatch({ a: 1 }, null), { a: 1 });
+  t.end();
+});
