@@ -31,6 +31,7 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
   };
   const sockets: WebSocketRoute[] = [];
   let draft: unknown;
+  let tableId = 0;
   await page.route(/./, (route) => route.fulfill({ contentType: 'text/html', body: '<body></body>' }));
   await page.routeWebSocket(/./, (socket) => {
     sockets.push(socket);
@@ -38,6 +39,7 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
       const message = JSON.parse(String(text)) as FromPage;
       if (!('open' in message && message.open in answers)) return;
       if (message.open === 'draft') draft = message.input;
+      if (message.open === 'table') tableId = message.id;
       socket.send(JSON.stringify({ id: message.id, value: answers[message.open] }));
     });
     socket.send(JSON.stringify({ welcome: { key: 'k' } }));
@@ -82,5 +84,16 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     await page.evaluate("location.hash = '#/'");
     await page.locator('option', { hasText: 'fresh' }).waitFor({ state: 'attached' });
     t.strictSame(await page.locator('nav section a').allTextContents(), ['Gateways', 'Policies', 'Mailboxes']);
+  });
+
+  await t.test('an open list is retried after it loses its permission', async () => {
+    await page.evaluate("location.hash = '#/list/pods'");
+    await page.locator('tr:has(time)').waitFor();
+    const id = tableId;
+    sockets
+      .at(-1)
+      ?.send(JSON.stringify({ id, error: { code: 403, message: 'User "ann" cannot list resource "pods"' } }));
+    await eventually('the retry', () => tableId > id);
+    await page.locator('tr:has(time)').waitFor();
   });
 });

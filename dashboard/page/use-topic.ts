@@ -52,8 +52,9 @@ export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = 
   useSignalEffect(() => {
     const code = failure.value?.code;
     if (code === undefined || lastingCodes.has(code) || !isLive.value) return undefined;
+    const isListRefused = topic === 'table' && failure.value?.message.includes(' cannot list ');
     // If the user may list but not watch, a refusal follows the first value at once. Each retry would flicker.
-    if (code === 403 && hasValue.current) return undefined;
+    if (code === 403 && hasValue.current && !isListRefused) return undefined;
     const timer = setTimeout(() => attempts.value++, retryMs);
     return () => clearTimeout(timer);
   });

@@ -28,7 +28,7 @@ async function start(t: Test) {
       },
       end.signal,
     );
-  return { server, seen, follow };
+  return { server, client, seen, follow };
 }
 
 void t.test('followList repeats no event after a connection breaks', async (t) => {
@@ -67,5 +67,17 @@ void t.test('TableList drops the rows read so far if its initial list request re
     list.begin();
     list.page({ items: [{ metadata: { uid } }] });
     t.strictSame([...list.rows.keys()], [uid]);
+  }
+});
+
+void t.test('TableList tells a lost permission from one that covers only lists', async (t) => {
+  for (const verb of ['list', 'watch']) {
+    const { server, client } = await start(t);
+    server.intercept = () => {
+      if (server.requests.at(-1)?.includes('watch=')) return new FakeStatus(403, 'Forbidden', 'cannot watch');
+      return verb === 'list' && list.isComplete ? new FakeStatus(403, 'Forbidden', 'cannot list') : undefined;
+    };
+    const list = new TableList(() => {});
+    await t.rejects(list.run(client, configMaps, {}, new AbortController().signal), { message: `cannot ${verb}` });
   }
 });

@@ -89,7 +89,9 @@ class TableView {
     this.#stop = new AbortController();
     this.#list = undefined;
     this.#sorted = undefined;
-    this.#run(this.#stop.signal).catch((error: Error) => {
+    const { signal } = this.#stop;
+    this.#run(signal).catch((error: Error) => {
+      if (signal.aborted) return;
       this.#failure = error;
       this.bell.ring();
     });

@@ -1,6 +1,7 @@
 import { exactJson } from '../../api/meta/large-integer.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { isForbidden } from '../../client/api-errors.ts';
 import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
 import type { KubeClient, ResourceRef } from '../../client/types.ts';
 import type { Cell, TableColumn, TableRow } from '../model/tables.ts';
@@ -88,8 +89,15 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   /** Lists and watches until `signal` aborts. Rejects if the server refuses the list. */
-  run(client: KubeClient, ref: ResourceRef, filter: ListWatchOptions, signal: AbortSignal): Promise<void> {
-    return followList(client.resource<ApiTable>(ref, { asTable: true }), filter, this, signal);
+  async run(client: KubeClient, ref: ResourceRef, filter: ListWatchOptions, signal: AbortSignal): Promise<void> {
+    const resource = client.resource<ApiTable>(ref, { asTable: true });
+    try {
+      await followList(resource, filter, this, signal);
+    } catch (error) {
+      // if the user may no longer list either, reject with that refusal, because the page retries it
+      if (this.#isComplete && isForbidden(error)) await resource.list({ ...filter, limit: 1, signal });
+      throw error;
+    }
   }
 
   begin(): void {
