@@ -20,6 +20,6 @@ export interface LogBatch {
   readonly lines: readonly LogLine[];
   /** the number of containers whose logs are being read */
   readonly sources: number;
-  /** an error message for each pod whose log cannot be read */
+  /** an error message for each container whose log cannot be read */
   readonly failures: readonly string[];
 }

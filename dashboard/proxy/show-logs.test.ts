@@ -28,9 +28,9 @@ void t.test('showLogs repeats no line when it reopens a broken log stream', asyn
 });
 
 /** Returns the first batch that contains log lines. */
-async function firstBatch(stream: (request: { signals: [AbortSignal] }) => AsyncGenerator<Buffer>) {
+async function firstBatch(stream: (request: { path: string; signals: [AbortSignal] }) => unknown, names = ['app']) {
   const api = { pathOf: async () => '/log', transport: { stream } } as unknown as ApiAccess;
-  const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: [{ name: 'app' }] } })]);
+  const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: names.map((name) => ({ name })) } })]);
   const request = { kind: 'pods', namespace: 'shop', name: 'web', container: '', previous: false };
   const done = new AbortController();
   const batches: LogBatch[] = [];
@@ -60,4 +60,13 @@ void t.test('showLogs sends a last line that has no newline', async (t) => {
     batch?.lines.map(({ text }) => text),
     ['up', 'fatal'],
   );
+});
+
+void t.test('showLogs keeps the failure of a container while it reads another one of the pod', async (t) => {
+  const stream = async ({ path }: { path: string }): Promise<Buffer[]> => {
+    if (path.includes('container=app')) throw new Error('app is waiting to start');
+    await new Promise((resolve) => void setImmediate(resolve));
+    return [Buffer.from('2026-01-01T12:00:00Z up\n')];
+  };
+  t.strictSame((await firstBatch(stream, ['app', 'sidecar']))?.failures, ['web: app is waiting to start']);
 });

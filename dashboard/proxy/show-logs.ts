@@ -52,7 +52,7 @@ class LogReader {
       await sleep(quietMs, systemClock, this.#signal).catch(() => {});
       const lines = this.#waiting.sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0));
       this.#waiting = [];
-      await send({ lines, sources: this.#reading.size, failures: [...this.#failures.values()] });
+      await send({ lines, sources: this.#reading.size, failures: [...new Set(this.#failures.values())] });
     }
   }
 
@@ -84,21 +84,21 @@ class LogReader {
     const cursor = { at: '' };
     while (!this.#signal.aborted && this.#pods.has(podUid)) {
       try {
-        await this.#follow(source, cursor);
+        await this.#follow(id, source, cursor);
       } catch (error) {
         if (this.#signal.aborted) return;
-        this.#failures.set(source.pod, `${source.pod}: ${messageOf(error)}`);
+        this.#failures.set(id, `${source.pod}: ${messageOf(error)}`);
       }
       if (previous) return;
       // retry later, because the container may restart or may not have started yet
       await sleep(againMs, systemClock, this.#signal).catch(() => {});
     }
     this.#reading.delete(id);
-    this.#failures.delete(source.pod);
+    this.#failures.delete(id);
   }
 
   /** Reads a container's log until the stream ends or breaks. `cursor` keeps the last line's time for the next call. */
-  async #follow(source: Source, cursor: { at: string }): Promise<void> {
+  async #follow(id: string, source: Source, cursor: { at: string }): Promise<void> {
     const since = cursor.at;
     const { namespace, previous } = this.#request;
     const query = new URLSearchParams({
@@ -109,7 +109,7 @@ class LogReader {
     });
     const path = `${await this.#api.pathOf('pods', namespace, source.pod, 'log')}?${query.toString()}`;
     const bytes = await this.#api.transport.stream({ method: 'GET', path, accept: '*/*', signals: [this.#signal] });
-    this.#failures.delete(source.pod);
+    this.#failures.delete(id);
     const decoder = new TextDecoder();
     const add = (line: string): void => {
       const space = line.indexOf(' ');
