@@ -43,3 +43,14 @@ void t.test('arrangeRows sorts durations and sizes by their value', async (t) =>
     );
   }
 });
+
+void t.test('arrangeRows does not search the times that the page shows as ages', async (t) => {
+  const at = '2026-01-02T12:00:00Z';
+  const columns = [
+    { name: 'Name', type: 'text' },
+    { name: 'Restarts', type: 'text' },
+    { name: 'Age', type: 'time' },
+  ] as const;
+  const pods = ['web-1', 'web-2'].map((name) => row('a', name, `3 (${at} ago)`, at));
+  t.strictSame(arrangeRows(pods, { filter: 'web 2' }, columns), [pods[1]]);
+});

@@ -1,6 +1,6 @@
 import { parseQuantity } from '../../api/meta/quantity.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
-import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
+import type { Cell, TableColumn, TableRequest, TableRow } from '../model/tables.ts';
 
 const numberDigits = 20;
 
@@ -45,9 +45,14 @@ function compareKeys(a: number | string, b: number | string): number {
 export function arrangeRows(
   rows: Iterable<TableRow>,
   { filter, sortBy, isDescending = false }: Pick<TableRequest, 'filter' | 'sortBy' | 'isDescending'>,
+  columns: readonly Pick<TableColumn, 'name' | 'type'>[] = [],
 ): readonly TableRow[] {
   const words = isSelector(filter) ? [] : filter.toLowerCase().split(/\s+/).filter(Boolean);
-  const textOf = ({ namespace, cells }: TableRow): string => `${namespace} ${cells.join(' ')}`.toLowerCase();
+  // the page shows times as ages, so their digits must not match
+  const hasTime = columns.map(({ name, type }) => type === 'time' || name === 'Restarts');
+  const searched = (cell: Cell, i: number): Cell => (hasTime[i] ? String(cell ?? '').replace(/\d{4}-\S+Z/, '') : cell);
+  const textOf = ({ namespace, cells }: TableRow): string =>
+    `${namespace} ${cells.map(searched).join(' ')}`.toLowerCase();
   const found = [...rows].filter((row) => {
     if (words.length === 0) return true;
     const text = textOf(row);

@@ -68,7 +68,8 @@ class TableView {
     const list = this.#list;
     if (list === undefined || (list.columns.length === 0 && !list.isComplete)) return undefined;
     const order = orderIdOf(this.#request);
-    if (this.#sorted?.order !== order) this.#sorted = { order, rows: arrangeRows(list.rows.values(), this.#request) };
+    if (this.#sorted?.order !== order)
+      this.#sorted = { order, rows: arrangeRows(list.rows.values(), this.#request, list.columns) };
     const { rows } = this.#sorted;
     const { from: wanted, count } = this.#request;
     const from = Math.max(0, Math.min(wanted, rows.length - 1));
