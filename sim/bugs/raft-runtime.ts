@@ -314,8 +314,8 @@ export const runtimeBugs: readonly Bug[] = [
       },
       {
         file: 'raft/runtime/applier.ts',
-        find: 'while (this.#busy !== undefined) await this.#busy;\n    if (this.#stopped) return;',
-        replace: 'if (this.#stopped) return;',
+        find: 'while (this.#busy !== undefined) await this.#busy;\n    if (this.#stopped)',
+        replace: 'if (this.#stopped)',
       },
     ],
   },
