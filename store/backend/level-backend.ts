@@ -123,14 +123,9 @@ async function openDb(location: string): Promise<Db> {
 }
 
 async function syncFile(path: string): Promise<void> {
-  let file;
-  try {
-    file = await open(path, 'r+');
-  } catch (error) {
-    // LevelDB has just replaced this log file with a table, which it has synced itself
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-    throw error;
-  }
+  const file = await open(path, 'r+').catch(undefinedIfMissing);
+  // LevelDB has just replaced this log file with a table, which it has synced itself
+  if (file === undefined) return;
   try {
     await file.datasync();
   } finally {
@@ -331,7 +326,10 @@ export class LevelBackend implements Backend {
       await rm(location, { recursive: true, force: true });
       throw error;
     }
-    await this.#setCurrent(name);
+    await this.#setCurrent(name).catch(async (error: unknown) => {
+      await db.close(); // keep its files, because `current` may already name it
+      throw error;
+    });
     const old = this.#db;
     this.#db = db;
     this.#batch = rawBatch(db);
