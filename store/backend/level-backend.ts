@@ -252,6 +252,8 @@ export class LevelBackend implements Backend {
       await this.#db.compactRange(noKey, noKey, views);
       this.#logBytes = 0;
     }
+    // a raw batch does not check this, and would crash the process
+    if (this.#db.status !== 'open') throw new BackendError('unusable', `the store ${this.#directory} is closed`);
     const batch = this.#batch;
     try {
       for (const { key, value } of ops) {

@@ -27,3 +27,12 @@ void t.test('a `replace` that fails to switch databases can be repeated by the s
   t.equal(await dump(again), 'a=1');
   await again.close();
 });
+
+void t.test('a write that still waits when the backend closes is rejected', async (t) => {
+  const backend = await LevelBackend.open(t.testdir());
+  await Promise.all([
+    t.rejects(backend.compact()),
+    t.rejects(backend.write([put('a', '1')]), /is closed$/),
+    backend.close(),
+  ]);
+});
