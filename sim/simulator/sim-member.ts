@@ -151,7 +151,10 @@ export class ClusterMember implements SimMember {
     this.etcd = etcd;
     this.life = 'running';
     this.#sim.note(this.name, () => 'is ready');
-    void etcd.failed.then((error) => this.#failed(process, error));
+    void etcd.failed.then(async (error) => {
+      if (this.#sim.options.stopsAfterFailure) await etcd.stop().catch(() => {});
+      return this.#failed(process, error);
+    });
   }
 
   #stopped(process: ProcessLifetime): void {

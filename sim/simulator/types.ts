@@ -41,6 +41,8 @@ export interface SimulatorOptions {
   readonly invariants?: boolean;
   /** encodes and decodes peer messages as on a real network, which is slower; by default true for one seed in 8 */
   readonly encodeMessages?: boolean;
+  /** a member that fails runs its `stop` before it exits; by default it exits at once */
+  readonly stopsAfterFailure?: boolean;
   /** no trace by default */
   readonly trace?: TraceSink;
   /** by default, the log goes into the trace if there is one */
