@@ -21,6 +21,7 @@ const rows: [string, unknown[]][] = [
   [".metadata.labels['a.b/c']", ['x']],
   ['.conditions[?(@.type=="Done")].status', ['True']],
   [".conditions[?(@.type=='Ready')].status", ['False']],
+  ['.conditions[?(.type=="Done")].status', ['True']],
   ['.conditions[?(@.count>2)].type', ['Done']],
   ['.conditions[?(@.count)].type', ['Done']],
   ['.rules[?(@.a\\.b/c == 1)].hosts[0]', ['x']],
@@ -40,7 +41,7 @@ void t.test('findByJsonPath finds the values of printer columns, and parseJsonPa
     const parsed = parseJsonPath(path);
     t.strictSame(parsed && findByJsonPath(object, parsed), expected, path);
   }
-  for (const bad of ['items', '.a[', '.a[b]', '.a[?(b)]', '.a[?(@.b[?(@.c)])]'])
+  for (const bad of ['items', '.a[', '.a[b]', '.a[?(b)]', '.a[?()]', '.a[?(@.b[?(@.c)])]'])
     t.equal(parseJsonPath(bad), undefined, bad);
   t.end();
 });

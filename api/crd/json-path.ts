@@ -23,7 +23,8 @@ interface Filter {
 
 export type JsonPath = readonly Step[];
 
-const filterPattern = /^@((?:[^\s!<>=']|'[^']*')*)\s*(?:(==|!=|<=|>=|<|>)\s*(?:"([^"]*)"|'([^']*)'|(.+)))?$/s;
+const filterPattern =
+  /^(?:@|(?=\.))((?:[^\s!<>=']|'[^']*')*)\s*(?:(==|!=|<=|>=|<|>)\s*(?:"([^"]*)"|'([^']*)'|(.+)))?$/s;
 
 const unescaped = (name: string): string => name.replaceAll(/\\(.)/g, '$1');
 
