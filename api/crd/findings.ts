@@ -7,12 +7,14 @@ import type { FieldError } from '../meta/field-error.ts';
 export class Findings {
   readonly errors: FieldError[] = [];
   matches = 0;
+  /** created with the first error, because most values have none */
+  #known: Set<string> | undefined;
 
   add(error: FieldError): void {
-    const isKnown = this.errors.some(
-      ({ field, detail, type }) => field === error.field && detail === error.detail && type === error.type,
-    );
-    if (!isKnown) this.errors.push(error);
+    const key = JSON.stringify([error.field, error.type, error.detail]);
+    this.#known ??= new Set();
+    if (!this.#known.has(key)) this.errors.push(error);
+    this.#known.add(key);
   }
 
   merge(other: Findings): void {
