@@ -113,3 +113,8 @@ void t.test('writeYaml keeps random strings for go-yaml, YAML 1.1 and YAML 1.2',
   t.equal(writeYaml({ a: '\tb\n' }), 'a: "\\tb\\n"\n', 'go-yaml refuses a block that starts with a tab');
   t.end();
 });
+
+void t.test('a block scalar that begins with a quote keeps its backslashes', (t) => {
+  t.equal(readYamlFile(`|\n"x\\'y"\n`), `"x\\'y"\n`);
+  t.end();
+});

@@ -3,9 +3,9 @@
  * the same JSON values as sigs.k8s.io/yaml. The package `yaml` parses the syntax, and yaml-scalar.ts resolves unquoted
  * values.
  */
-import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
+import { Composer, CST, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
 import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
-import type { CST, Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
+import type { Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
 import { withFirstErrors } from '../../base/text/yaml-errors.ts';
 import { withLineFeeds } from '../../base/text/yaml-text.ts';
 import { setOwn } from '../meta/clone.ts';
@@ -79,7 +79,11 @@ const withPlainApostrophes = (lexeme: string): string =>
 function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  for (const lexeme of lenientLexer().lex(text)) yield* parser.next(withPlainApostrophes(lexeme));
+  let isUnquoted = false;
+  for (const lexeme of lenientLexer().lex(text)) {
+    yield* parser.next(isUnquoted ? lexeme : withPlainApostrophes(lexeme));
+    isUnquoted = lexeme === CST.SCALAR; // this marker comes before each plain scalar and block scalar
+  }
   yield* parser.end();
 }
 
