@@ -1,5 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
+import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
 const apiServerFlags = [
@@ -21,7 +22,7 @@ export type FileTimes = Readonly<Record<string, number>>;
 /** Returns the times of the files that cluster.yaml names and that a replica reads only at its start. */
 export function startFileTimes({ flags, otlp, schedulerConfig, cloud }: ClusterConfig): FileTimes {
   const apiServer = flags['kube-apiserver'];
-  const reloadsKeys = /^(1|t|true)$/i.test(String(apiServer['encryption-provider-config-automatic-reload']));
+  const reloadsKeys = goBoolean(String(apiServer['encryption-provider-config-automatic-reload']));
   const names = reloadsKeys ? apiServerFlags : [...apiServerFlags, 'encryption-provider-config'];
   const ofFlags = [...names.map((name) => apiServer[name]), flags['kube-scheduler']['config']];
   const paths = [...ofFlags.flatMap((value) => value ?? []), otlp.auditPolicy, schedulerConfig, cloud];
