@@ -89,8 +89,12 @@ void t.test('stale locks are recognized and removed', async (t) => {
 void t.test('readLocked respects the lock even if the disk has no room for a claim', async (t) => {
   const dir = await tempDir(t);
   const lock = await lockDataDir(dir);
-  t.capture(fs, 'writeFile', () => Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC' })));
+  const writes = t.capture(fs, 'writeFile', () => Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC' })));
   syncBuiltinESMExports();
+  t.teardown(() => {
+    writes.restore();
+    syncBuiltinESMExports();
+  });
   const read = () => readLocked(dir, () => Promise.resolve('data'));
   await t.rejects(read(), { name: 'DataDirLockedError' });
   await lock.release();
