@@ -10,7 +10,7 @@ import type { Backend, BackendPlace } from './backend.ts';
 import { chooseBackend } from './choose-backend.ts';
 import { PassedConnection } from './passed-connection.ts';
 import { Prober } from './prober.ts';
-import { releasedConnections } from './released-connections.ts';
+import { connectionsToCut } from './connections-to-cut.ts';
 
 export interface BalancerOptions {
   readonly host: string;
@@ -122,7 +122,7 @@ class TcpBalancer {
   #release(backend: Backend): void {
     const others = this.#backends.filter((other) => other.silences === 0);
     if (backend.silences === 0 || others.length === 0) return;
-    const { moved, cut } = releasedConnections(backend);
+    const { moved, cut } = connectionsToCut(backend);
     for (const connection of moved) connection.passTo(chooseBackend(others, this.#next++));
     for (const connection of cut) connection.cut();
     if (cut.length === 0) return;

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { releasedConnections } from './released-connections.ts';
+import { connectionsToCut } from './connections-to-cut.ts';
 
 const connections = [
   { name: 'new', isMovable: true, isWaiting: true },
@@ -13,9 +13,9 @@ const cases = [
   { name: 'a long pause', silences: 75, isPaused: true, moved: ['new'], cut: ['request', 'watch'] },
 ];
 
-void t.test('releasedConnections cuts connections only if the API server process is paused', (t) => {
+void t.test('connectionsToCut cuts connections only if the API server process is paused', (t) => {
   for (const { name, silences, isPaused, ...expected } of cases) {
-    const { moved, cut } = releasedConnections({ silences, isPaused: () => isPaused, connections });
+    const { moved, cut } = connectionsToCut({ silences, isPaused: () => isPaused, connections });
     t.strictSame({ moved: moved.map((c) => c.name), cut: cut.map((c) => c.name) }, expected, name);
   }
   t.end();

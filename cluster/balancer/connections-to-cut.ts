@@ -5,7 +5,7 @@ const silencesBeforeCut = 3;
 /** After this many unanswered pings (about 30 s, close to client-go's timeout), cut all connections to that server. */
 const silencesBeforeAllAreCut = 75;
 
-interface Releasable {
+interface Connection {
   readonly isWaiting: boolean;
   readonly isMovable: boolean;
 }
@@ -16,7 +16,7 @@ interface Releasable {
  * busy. A paused process may never resume, so its waiting clients are disconnected and can reconnect to another server.
  * Its idle connections, such as watches without events, are cut later.
  */
-export function releasedConnections<C extends Releasable>(
+export function connectionsToCut<C extends Connection>(
   backend: Pick<Backend, 'silences' | 'isPaused'> & { readonly connections: Iterable<C> },
 ): { moved: C[]; cut: C[] } {
   const { silences } = backend;
