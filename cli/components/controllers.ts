@@ -41,10 +41,6 @@ function signingPair(values: FlagValues): { cert: string; key: string } | undefi
   throw new UserError('--cluster-signing-cert-file and --cluster-signing-key-file must be used together');
 }
 
-/** As in Kubernetes, a negative threshold means the same as 0: no limit. */
-export const terminatedPodsMaxFrom = (values: FlagValues): number =>
-  Math.max(0, values.number('terminated-pod-gc-threshold'));
-
 /** Makes V8 collect garbage earlier, which cuts the process's memory use by a quarter. */
 const keepHeapSmall = (): void => setFlagsFromString('--optimize-for-size');
 
@@ -71,7 +67,7 @@ export async function runControllerManager(values: FlagValues): Promise<void> {
       nodeMonitorGraceMs: values.number('node-monitor-grace-period'),
       nodeMonitorPeriodMs: values.number('node-monitor-period'),
       legacyTokenCleanUpMs: values.number('legacy-service-account-token-clean-up-period'),
-      terminatedPodsMax: terminatedPodsMaxFrom(values),
+      terminatedPodsMax: values.number('terminated-pod-gc-threshold'),
       autoscaling: autoscalingFrom(values),
       ...(source !== 'nobody' && { nodeRanges: source.ranges }),
     },

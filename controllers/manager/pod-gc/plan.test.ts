@@ -45,7 +45,9 @@ void t.test('planPodGc finds pods that no other component will delete', (t) => {
     ['just-gone', 900],
   ]);
   const nodeNamed = (name: string): Node | undefined => nodes.find(({ metadata }) => metadata?.name === name);
-  const plan = planPodGc({ pods, nodeNamed, missingSinceMs, nowMs: 1_000, quarantineMs: 500, terminatedPodsMax: 1 });
+  const input = { pods, nodeNamed, missingSinceMs, nowMs: 1_000, quarantineMs: 500 };
+  for (const terminatedPodsMax of [-1, 0, 3, 4]) t.strictSame(planPodGc({ ...input, terminatedPodsMax }).excess, []);
+  const plan = planPodGc({ ...input, terminatedPodsMax: 1 });
   t.equal(namesOf(plan.abandoned), 'lost unscheduled');
   t.equal(namesOf(plan.orphaned), 'orphan');
   t.equal(namesOf(plan.excess), 'evicted oldest');

@@ -9,7 +9,7 @@ export interface PodGcInput {
   readonly missingSinceMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
   readonly quarantineMs: number;
-  /** 0: no limit */
+  /** 0 or less: no limit */
   readonly terminatedPodsMax: number;
 }
 
@@ -49,7 +49,7 @@ export function planPodGc(input: PodGcInput): PodGcPlan {
       metadata?.deletionTimestamp && (!spec?.nodeName || isOutOfService(input.nodeNamed(spec.nodeName) ?? {})),
   );
   const finished = input.pods.filter((pod) => isPodFinished(pod) && !pod.metadata?.deletionTimestamp);
-  const count = Math.max(0, finished.length - (input.terminatedPodsMax || Infinity));
+  const count = input.terminatedPodsMax > 0 ? Math.max(0, finished.length - input.terminatedPodsMax) : 0;
   const excess = finished
     .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || createdMs(a) - createdMs(b))
     .slice(0, count);
