@@ -3,9 +3,8 @@ import type { ConfState, Term } from '../../../raft/core/types.ts';
 import type { BackendEntry, BackendSnapshot, EntryRange } from '../../backend/backend.ts';
 import type { BoltBucket } from '../../bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
-import { authName, bucketName, encodeRevision, etcdIdText, leaseCodec, metaName, u64 } from './backup-schema.ts';
+import { alarmCodec, authName, bucketName, encodeRevision, etcdIdText, kvCodec, leaseCodec, metaName, u64 } from './backup-schema.ts';
 import { authKey } from '../state-machine/auth-records.ts';
-import { etcd } from '../state-machine/command.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import {
   indexKey,
@@ -30,8 +29,6 @@ export interface BackupFacts {
 
 type Batches = AsyncIterable<readonly BoltEntry[]>;
 
-const kvCodec = etcd.codec<{ key: Uint8Array }>('mvccpb.KeyValue');
-const alarmCodec = etcd.codec('etcdserverpb.AlarmMember');
 
 const rangeOf = (prefix: string): EntryRange => {
   const from = prefix.charCodeAt(0);

@@ -19,7 +19,9 @@
  *
  * https://github.com/etcd-io/etcd/tree/main/server/storage/schema
  */
+import type { AlarmMember } from '../../../wire/proto/etcd-types.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
+import { etcd } from '../state-machine/command.ts';
 
 export const bucketName = {
   key: 'key',
@@ -64,6 +66,8 @@ export interface EtcdLease {
   RemainingTTL: number;
 }
 export const leaseCodec = loaded.codec<EtcdLease>('leasepb.Lease');
+export const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
+export const alarmCodec = etcd.codec<AlarmMember>('etcdserverpb.AlarmMember');
 
 export interface EtcdRevision {
   readonly main: number;

@@ -5,7 +5,6 @@ import { rm, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { hasContent, moveContentUp, restoringName } from '../../../base/files/data-folder.ts';
 import { syncToDisk } from '../../../base/files/write-whole.ts';
-import type { AlarmMember } from '../../../wire/proto/etcd-types.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
@@ -13,9 +12,9 @@ import { alarmAction } from '../state-machine/alarms.ts';
 import { applyChanges } from '../state-machine/apply-changes.ts';
 import { authKey } from '../state-machine/auth-records.ts';
 import { BackupFile } from './backup-file.ts';
-import { authName, bucketName, leaseCodec } from './backup-schema.ts';
+import { alarmCodec, authName, bucketName, kvCodec, leaseCodec } from './backup-schema.ts';
 import type { Identity } from '../state-machine/identity.ts';
-import { type LooseCommand, commandCodec, etcd } from '../state-machine/command.ts';
+import { type LooseCommand, commandCodec } from '../state-machine/command.ts';
 import { stampDataVersion } from '../state-machine/data-version.ts';
 import { idOfRestored } from '../options/member-ids.ts';
 import type { Bootstrap } from '../options/member-options.ts';
@@ -69,8 +68,6 @@ export interface Restored {
 const firstIndex = 1;
 /** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
-const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
-const alarmCodec = etcd.codec<AlarmMember>('etcdserverpb.AlarmMember');
 
 class Counts {
   records = 0;
