@@ -276,5 +276,6 @@ void t.test('a flag that needs another flag causes a warning without it', (t) =>
 void t.test('--event-ttl and --min-request-timeout accept 0', (t) => {
   const settings = serverSettings(readApiserverFlags([store, '--event-ttl=0', '--min-request-timeout=0']));
   t.hasStrict(settings, { eventTtlSeconds: 0, watchSecondsMin: 0 });
+  t.equal(serverSettings(readApiserverFlags([store, '--event-ttl=500ms'])).eventTtlSeconds, 1, 'only 0 means forever');
   t.end();
 });

@@ -45,8 +45,6 @@ function checkIssuers(issuers: readonly string[]): void {
   }
 }
 
-const secondsOf = (ms: number): number => Math.floor(ms / 1000);
-
 /** The next two constants are the minimum and maximum of --service-account-max-token-expiration. */
 const hourMs = 3_600_000;
 const longestMs = 2 ** 32 * 1000;
@@ -71,7 +69,7 @@ function serviceAccountsFrom(values: FlagValues): ApiServerOptions['serviceAccou
     ...(signingKey !== undefined && { signingKey }),
     verifyKeys,
     issuers,
-    maxSeconds: secondsOf(maxMs),
+    maxSeconds: Math.floor(maxMs / 1000),
     extends: values.boolean('service-account-extend-token-expiration'),
     lookup: values.boolean('service-account-lookup'),
     ...(jwksUri !== undefined && { jwksUri }),
@@ -184,7 +182,7 @@ export function serverSettings(
     watchSecondsMin: values.number('min-request-timeout'),
     goawayChance: goawayChanceFrom(values.text('goaway-chance')),
     shutdownDelayMs: values.number('shutdown-delay-duration'),
-    eventTtlSeconds: secondsOf(values.number('event-ttl')),
+    eventTtlSeconds: Math.ceil(values.number('event-ttl') / 1000),
     runtimeConfig: readRuntimeConfig(values.list('runtime-config')),
     featureGates: readFeatureGates(values.list('feature-gates')).chosen,
     emulatedMinor: emulatedMinorFrom(values.list('emulated-version')),
