@@ -1,5 +1,5 @@
 import { cpus } from 'node:os';
-import { linkedAbort } from '../base/abort.ts';
+import { linkedAbort, unlessAborted, untilAborted } from '../base/abort.ts';
 import { rfc3339, systemClock } from '../base/clock.ts';
 import { seededRandom } from '../base/random.ts';
 import { shellQuote } from '../base/text/shell-quote.ts';
@@ -25,7 +25,7 @@ import type { Part, RunEnvironment } from './run.ts';
 import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
 import { hasFaultOf, requiredFaults } from './scenario/scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
-import { pause, secondsText, unlessAborted } from './waits.ts';
+import { pause, secondsText } from './waits.ts';
 
 export interface ChaosOptions extends RunEnvironment {
   /** the scenario, reduced to the faults that the cluster supports */
@@ -173,7 +173,8 @@ class ChaosRun {
       );
     const notes = setInterval(note, waitingNoteMs);
     const healed = faults.then(() => this.run.untilServing());
-    const isHealthy = await unlessAborted(healed, signal, isOwn ? 0 : healWithinMs)
+    const gaveUp = untilAborted(signal).then(() => pause(isOwn ? 0 : healWithinMs));
+    const isHealthy = await Promise.race([healed, gaveUp])
       .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)))
       .finally(() => clearInterval(notes));
     if (isHealthy) return [];

@@ -1,17 +1,10 @@
 import { sleep, systemClock } from '../base/clock.ts';
-import { untilAborted } from '../base/abort.ts';
 
 const pollMs = 100;
 
 /** Sleeps, and wakes early if `signal` aborts. */
 export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
   if (ms > 0) await sleep(ms, systemClock, signal).catch(() => {});
-}
-
-/** Rejects with the signal's reason if `work` is still running `graceMs` after an abort. */
-export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal, graceMs = 0): Promise<T> {
-  const aborted = untilAborted(signal).then(() => pause(graceMs));
-  return Promise.race([work, aborted.then(() => Promise.reject(signal.reason as Error))]);
 }
 
 /**

@@ -17,7 +17,7 @@ import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { addressFile } from '../../cluster/processes/faults/fault-server.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
-import { unlessAborted } from '../waits.ts';
+import { unlessAborted } from '../../base/abort.ts';
 import { LoopDisk } from './loop-disk.ts';
 import { NodeShell } from './node-shell.ts';
 import { otherVersion } from './other-version.ts';

@@ -4,7 +4,7 @@ import { pods } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { NodeShell } from '../cluster/node-shell.ts';
 import type { FaultSettings } from './fault-settings.ts';
-import { unlessAborted } from '../waits.ts';
+import { unlessAborted } from '../../base/abort.ts';
 import { NotNowError, postpone } from './injector.ts';
 import type { Inject, InjectionContext } from './injector.ts';
 
