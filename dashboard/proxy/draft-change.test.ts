@@ -78,6 +78,11 @@ void t.test('a change does only what the user asked for', async (t) => {
     await t.rejects(ask('draft', { of, wish, isDryRun: true }), /has been modified/);
   });
 
+  await t.test('scaling succeeds while others write the object', async (t) => {
+    const scale = (replicas: number) => ask('draft', { of, wish: { type: 'scale', replicas }, isDryRun: false });
+    await t.resolves(Promise.all([3, 4, 5, 6].map(scale)));
+  });
+
   await t.test('rollbacks and restarts work like those of kubectl', async (t) => {
     const live = await stored();
     const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: live.metadata?.uid }];

@@ -4,6 +4,7 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
+import { retryOnConflict } from '../../client/conflicts.ts';
 import { resourcePath } from '../../client/resources.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
 import type { DraftRequest } from '../model/drafts.ts';
@@ -100,9 +101,14 @@ export const draftChange =
   async (request, { send }) => {
     const { of, isDryRun } = request;
     const path = resourcePath(await api.ref(of.kind), of.namespace, of.name);
-    const live = await api.client.request<AnyObject>('GET', path);
-    const next = await wanted(api, live, request);
     const query = new URLSearchParams({ fieldManager, fieldValidation: 'Strict', ...(isDryRun && { dryRun: 'All' }) });
-    const after = await api.client.request<AnyObject>('PUT', `${path}?${query.toString()}`, next);
-    await send({ differences: differencesOf(hideSecrets(live), hideSecrets(after)) });
+    const get = (): Promise<AnyObject> => api.client.request('GET', path);
+    const write = async (live: AnyObject): Promise<void> => {
+      const next = await wanted(api, live, request);
+      const after = await api.client.request<AnyObject>('PUT', `${path}?${query.toString()}`, next);
+      await send({ differences: differencesOf(hideSecrets(live), hideSecrets(after)) });
+    };
+    // only the user can resolve the conflict of an edit
+    if (request.wish.type === 'edit') await write(await get());
+    else await retryOnConflict({ get }, await get(), write);
   };
