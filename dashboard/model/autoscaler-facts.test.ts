@@ -19,9 +19,10 @@ void t.test('the facts of an autoscaler show how its replica count is calculated
     },
   };
   const requests = { type: 'Pods', pods: { metric: { name: 'requests' }, current: { averageValue: '1050' } } };
-  const textsAt = (percent: number): readonly string[] => {
+  const textsAt = (percent: number, behavior = {}): readonly string[] => {
     const status = { currentReplicas: 4, desiredReplicas: 10, currentMetrics: [cpu(percent), requests] };
-    return autoscalerFacts({ ...object, status }).map(({ label, text }) => `${label}: ${text}`);
+    const spec = { ...object.spec, behavior };
+    return autoscalerFacts({ ...object, spec, status }).map(({ label, text }) => `${label}: ${text}`);
   };
   t.strictSame(textsAt(150), [
     'Scales: web',
@@ -31,5 +32,7 @@ void t.test('the facts of an autoscaler show how its replica count is calculated
     'Pods: 10, at least 1 and at most 10',
   ]);
   t.equal(textsAt(25)[1], 'cpu: 4 pods × 25% ÷ 50% = 2');
+  t.equal(textsAt(55)[1], 'cpu: 4 pods × 55% ÷ 50% = 5, which is close enough to 4');
+  t.equal(textsAt(55, { scaleUp: { tolerance: '50m' } })[1], 'cpu: 4 pods × 55% ÷ 50% = 5');
   t.end();
 });

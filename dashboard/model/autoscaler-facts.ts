@@ -1,6 +1,7 @@
 import { parseQuantity } from '../../api/meta/quantity.ts';
 import type {
   HorizontalPodAutoscaler,
+  HorizontalPodAutoscalerBehavior as Behavior,
   MetricSpec,
   MetricStatus,
   MetricTarget,
@@ -22,7 +23,7 @@ interface Metric {
 /**
  * The default tolerance: an autoscaler does not scale while the ratio of usage to target is this close to 1.
  */
-const toleranceDefault = 0.1;
+const toleranceDefault = '0.1';
 
 const partOf = (metric: MetricSpec | MetricStatus | undefined): Metric =>
   metric?.resource ?? metric?.containerResource ?? metric?.pods ?? metric?.object ?? metric?.external ?? {};
@@ -44,13 +45,15 @@ function comparedOf(target: Value, current: Value): readonly { readonly text: st
 }
 
 /** Formats the replica calculation for one metric: `4 pods × 150% ÷ 50% = 12`. */
-function arithmetic(metric: Metric, current: Metric, replicas: number): string {
+function arithmetic(metric: Metric, current: Metric, replicas: number, behavior?: Behavior): string {
   const [now, wanted] = comparedOf(metric.target ?? {}, current.current ?? {});
   if (now === undefined || wanted === undefined) return 'not measured';
   const ratio = now.amount / wanted.amount;
   const pods = `${replicas} ${replicas === 1 ? 'pod' : 'pods'}`;
   const result = Math.ceil(replicas * ratio - 1e-9);
-  const isClose = Math.abs(ratio - 1) <= toleranceDefault && result !== replicas;
+  const rules = ratio > 1 ? behavior?.scaleUp : behavior?.scaleDown;
+  const tolerance = Number(parseQuantity(rules?.tolerance ?? toleranceDefault).nano) / 1e9;
+  const isClose = 1 - tolerance <= ratio && ratio <= 1 + tolerance && result !== replicas;
   return `${pods} × ${now.text} ÷ ${wanted.text} = ${result}${isClose ? `, which is close enough to ${replicas}` : ''}`;
 }
 
@@ -69,7 +72,7 @@ export function autoscalerFacts(object: AnyObject): readonly Fact[] {
     { label: 'Scales', text: name, ...(isBuiltIn && { link }) },
     ...(spec?.metrics ?? []).map((metric, i) => ({
       label: nameOf(partOf(metric)),
-      text: arithmetic(partOf(metric), partOf(status?.currentMetrics?.[i]), replicas),
+      text: arithmetic(partOf(metric), partOf(status?.currentMetrics?.[i]), replicas, spec?.behavior),
     })),
     {
       label: 'Pods',

@@ -18,3 +18,10 @@ void t.test('an autoscaler links to its target only if that is a built-in worklo
   t.equal(linkedKind('apps/v1'), 'statefulsets.apps');
   t.equal(linkedKind('apps.kruise.io/v1beta1'), undefined);
 });
+
+void t.test("a workload's selector includes its expressions", async (t) => {
+  const selector = { matchLabels: { app: 'a' }, matchExpressions: [{ key: 'tier', operator: 'In', values: ['x'] }] };
+  t.strictSame(factsOf({ apiVersion: 'apps/v1', kind: 'Deployment', spec: { selector } }), [
+    { label: 'Selects', text: 'app=a,tier in (x)' },
+  ]);
+});

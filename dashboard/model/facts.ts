@@ -1,3 +1,4 @@
+import { selectorText } from '../../api/columns/cell-text.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import { lookupTable } from '../../base/lookup-table.ts';
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
@@ -52,7 +53,7 @@ const podFacts: Facts = ({ spec = {}, status = {}, metadata }) => {
 
 const workloadFacts: Facts = ({ spec = {} }) => [
   ['Images', imagesOf(record(spec['template'])['spec'])],
-  ['Selects', pairs(record(spec['selector'])['matchLabels'])],
+  ['Selects', selectorText(record(spec['selector']), '')],
   ['Updates', text(record(spec['strategy'] ?? spec['updateStrategy'])['type'])],
 ];
 
