@@ -4,6 +4,7 @@ import { isObject } from '../../base/json-object.ts';
 import { errorText, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, nameIsPathSegment } from '../meta/names.ts';
 import { validateObjectMeta } from '../meta/object-meta.ts';
+import { TimeError } from '../meta/time.ts';
 import { structOf } from '../schema/schema.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { embedded, fieldSchemaOf, itemsOf, type SchemaProps } from './schema-props.ts';
@@ -55,7 +56,7 @@ function coerceHead(object: Record<string, unknown>, unknown: string[], path: st
     unknown.push(...decoded.unknown);
     object['metadata'] = decoded.metadata;
   } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
+    if (!(error instanceof DecodeError || error instanceof TimeError)) throw error;
     throw new DecodeError(errorText(invalid(at, object['metadata'], error.message)));
   }
 }

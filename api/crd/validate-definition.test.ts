@@ -30,3 +30,13 @@ void t.test('an update that adds a status subresource is validated like a new CR
     }
   }
 });
+
+void t.test("an invalid timestamp in an embedded object's default is a validation error", async (t) => {
+  const template = {
+    type: 'object',
+    'x-kubernetes-embedded-resource': true,
+    'x-kubernetes-preserve-unknown-fields': true,
+    default: { apiVersion: 'v1', kind: 'Pod', metadata: { creationTimestamp: 'today' } },
+  };
+  t.match(validateDefinition(definition({ properties: { template } }, [])), [{ detail: /parsing time "today"/ }]);
+});
