@@ -3,7 +3,17 @@ import type { ConfState, Term } from '../../../raft/core/types.ts';
 import type { BackendEntry, BackendSnapshot, EntryRange } from '../../backend/backend.ts';
 import type { BoltBucket } from '../../bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
-import { alarmCodec, authName, bucketName, encodeRevision, etcdIdText, kvCodec, leaseCodec, metaName, u64 } from './backup-schema.ts';
+import {
+  alarmCodec,
+  authName,
+  bucketName,
+  encodeRevision,
+  etcdIdText,
+  kvCodec,
+  leaseCodec,
+  metaName,
+  u64,
+} from './backup-schema.ts';
 import { authKey } from '../state-machine/auth-records.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import {
@@ -28,7 +38,6 @@ export interface BackupFacts {
 }
 
 type Batches = AsyncIterable<readonly BoltEntry[]>;
-
 
 const rangeOf = (prefix: string): EntryRange => {
   const from = prefix.charCodeAt(0);
