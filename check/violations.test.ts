@@ -474,12 +474,12 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'creation reported as an update': {
     checker: 'IsCreate',
-    says: /put b=2 at 3 says .*version 2\), though there was nothing before/,
+    says: /put b=2 at 3 has a wrong version .*version 2\) follows nothing/,
     corrupt: (story) => Object.assign(eventResponses(story, 1)[1]!.events[0]!.kv, { createRevision: 2, version: 2 }),
   },
   'update reported as a creation': {
     checker: 'IsCreate',
-    says: /put a=3 at 4 says .*though there was a=1/,
+    says: /put a=3 at 4 has a wrong version .* follows a=1/,
     corrupt: (story) => Object.assign(eventResponses(story, 1)[2]!.events[0]!.kv, { createRevision: 4, version: 1 }),
   },
   'event left out': {
@@ -530,7 +530,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'event before its write was requested': {
     checker: 'Genuine',
-    says: /put b=2 at 3 came at 12, before its write \(#2\) was requested at 20/,
+    says: /put b=2 at 3 came at time 12, before its write \(#2\) was requested at time 20/,
     corrupt: (story) => (eventResponses(story, 1)[1]!.time = 12),
   },
   'watch cancelled for a compaction that removed none of its events': {

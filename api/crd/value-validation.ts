@@ -27,7 +27,7 @@ export function validateValue(
   { root = '', old }: ValueValidation = {},
 ): FieldError[] {
   if (schema === undefined) return [];
-  // Kubernetes never counts a whole object as unchanged, because it compares by schema and `metadata` has none.
+  // Errors on the root are never ignored, because Kubernetes always treats the root as changed.
   const check = root === '' ? checked : ratcheted;
   return check(value, schema, { path: '', root, old }).errors;
 }
@@ -109,6 +109,7 @@ function checkType(value: unknown, schema: SchemaProps, place: Place, findings: 
   const found = jsonTypeOf(value);
   const fits = types.includes(found) || (found === 'integer' && types.includes('number'));
   const isNumeric = types.includes('number') || types.includes('integer');
+  // as in Kubernetes, an array passes the type check of a string that has a format
   const isText = typeof value === 'string' || Array.isArray(value);
   if (format !== '' && !isText && !fits) {
     const formatFound = found === 'integer' ? 'int64' : found === 'number' ? 'double' : '';
@@ -242,14 +243,14 @@ function checkField(
   key: string,
   place: Place,
 ): Findings {
-  // The root's kind and apiVersion come from the request, so their old values do not matter.
+  // Errors in the root's kind and apiVersion are reported even if those fields are unchanged.
   const isTypeMeta = place.path === '' && (key === 'kind' || key === 'apiVersion');
   const old = isTypeMeta ? undefined : oldField(place.old, parent, key);
   const at: Place = { ...place, path, old };
   return old === undefined ? checked(value, schema, at) : ratcheted(value, schema, at);
 }
 
-/** Turns off ratcheting for `not` and `oneOf`, where ignoring an unchanged field's errors would be a false match. */
+/** Turns off ratcheting, which can make a failing subschema pass. That would wrongly fail a `not` or a `oneOf`. */
 const withoutOld = (place: Place): Place => ({ ...place, old: undefined });
 
 function checkJunctors(value: unknown, schema: SchemaProps, place: Place, findings: Findings): void {

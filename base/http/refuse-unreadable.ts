@@ -20,7 +20,7 @@ interface Connection extends Duplex {
 
 /**
  * Handles an HTTP/1.1 server's `clientError`: answers the invalid request, and discards input for a while.
- * Node's own handler closes at once. With unread input that resets the connection, and the client may lose the answer.
+ * Node's own handler closes the socket at once. Unread input then causes a reset, and the client may lose the answer.
  */
 export function refuseUnreadable({ code = '' }: NodeJS.ErrnoException, socket: Connection): void {
   const { writable, secureConnecting, _httpMessage: response } = socket;

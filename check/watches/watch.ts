@@ -106,7 +106,7 @@ function* isCreate({ delivered, truth: { timeline } }: Watched): Generator<strin
     const before = timeline.get(key, modRevision - 1);
     const created = before === undefined;
     if ((createRevision === modRevision) !== created || (version === 1) !== created) {
-      yield `${describeEvent(event)} says ${describeKv(event.kv)}, though there was ${describeKv(before)} before`;
+      yield `${describeEvent(event)} has a wrong version or create revision: ${describeKv(event.kv)} follows ${describeKv(before)}`;
     }
   }
 }
@@ -163,7 +163,7 @@ function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generato
     }
     const maker = claims.get(revision);
     if (maker !== undefined && maker !== 'lease-end' && time < maker.call) {
-      yield `${describeEvent(event)} came at ${time}, before its write (#${maker.id}) was requested at ${maker.call}`;
+      yield `${describeEvent(event)} came at time ${time}, before its write (#${maker.id}) was requested at time ${maker.call}`;
     }
   }
 }
@@ -238,7 +238,7 @@ function* resumeGap(before: Watched, after: Watched): Generator<string> {
 /** Returns the ids of the operations that created the revisions mentioned in `text`, for the report. */
 function makersOf(text: string, claims: Claims): number[] {
   const ids = new Set<number>();
-  for (const [, digits] of text.matchAll(/\bat (\d+)\b/g)) {
+  for (const [, digits] of text.matchAll(/\bat (?:revision )?(\d+)\b/g)) {
     const maker = claims.get(Number(digits));
     if (maker !== undefined && maker !== 'lease-end') ids.add(maker.id);
   }

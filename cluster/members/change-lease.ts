@@ -63,7 +63,7 @@ export interface LeaseOptions {
   readonly say: ReportProgress;
   /** how long to wait for the lease; with 0, fails at once if another change is in progress */
   readonly timeoutMs?: number | undefined;
-  /** the replicas whose members the change removes first */
+  /** the replicas that the change removes or replaces; removing a corrupt one needs no lease */
   readonly leaving?: readonly ReplicaPlace[] | undefined;
 }
 

@@ -7,7 +7,7 @@ import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { mirrorAnnotation, refusal } from '../admission.ts';
 
-const signerResource = 'request-serviceaccounts-podcertificate-signer';
+const signerVerb = 'request-serviceaccounts-podcertificate-signer';
 
 const mountsCertificateOf = ({ spec }: Pod, signerName: string): boolean =>
   spec?.volumes?.some(({ projected }) =>
@@ -70,7 +70,7 @@ export async function checkPodCertificate(
   if (mountsCertificateOf(stored, spec.signerName) || user === undefined) return;
   const { allowed } = await authorizer.authorize(user, {
     isResourceRequest: true,
-    verb: signerResource,
+    verb: signerVerb,
     path: '',
     group: 'certificates.k8s.io',
     version: 'v1',

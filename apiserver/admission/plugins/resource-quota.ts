@@ -54,8 +54,8 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
     const changed = this.#check(request, quotas, write);
     if (request.dryRun || changed.length === 0) return;
     await this.#enqueue(namespace, async () => {
-      // Earlier writes in the queue may have filled one quota. Check that before charging the others, because a charge
-      // for a refused write stays until the controller's next recount.
+      // Earlier writes in the queue may have filled any quota, so check all before charging any; `#charge` checks the
+      // first one itself. A charge for a refused write would stay until the controller's next recount.
       for (const quota of changed.slice(1)) await this.#recheck(request, quota, write);
       for (const quota of changed) await this.#charge(request, quota, write);
     });

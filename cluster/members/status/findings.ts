@@ -93,7 +93,7 @@ async function checkSocket(runtime: string): Promise<Finding> {
 
 /** Reports replicas whose data is lost, or is in a format that this version cannot read. */
 export function checkData(layout: Layout): Finding[] {
-  if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in the etcd of store.endpoints')];
+  if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in an external etcd (`store.endpoints`)')];
   const unfinished = unfinishedText(layout);
   if (unfinished !== undefined) return [faultOf('data', unfinished)]; // folders may be missing until it has finished
   const findings: Finding[] = [];

@@ -20,7 +20,7 @@ export type NodeStep =
 
 /**
  * True for nodes that `kuorum up` runs. False for a node whose kubelet the user has started, even if it is named
- * node-N. The volumes-folder annotation is '' on the nodes of a fleet (simulated nodes that share one process).
+ * node-N. An empty volumes-folder annotation also counts: simulated nodes that share one process have it.
  */
 export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&

@@ -139,8 +139,7 @@ class GarbageCollector {
       // A virtual node is an owner known only from references. We searched only one dependent's namespace for it, so
       // requeue all dependents, to search their namespaces too.
       if (isVirtual) for (const dependent of node.dependents) this.#examine.enqueue(dependent);
-      // The object is gone, and we missed the event.
-      else this.#removed(uid);
+      else this.#removed(uid); // we missed the delete event
       return;
     }
     if (!node.ref) return retryUnseen;
@@ -188,7 +187,7 @@ class GarbageCollector {
     return { reference, state: ownerState(reference, await this.#read(ref, namespace ?? '', reference.name)) };
   }
 
-  /** Throws for an unknown kind, which discovery may find later. The sync is then retried, and nothing is deleted. */
+  /** Throws for an unknown kind, which discovery may find later. The queue then retries the object. */
   #resolve(apiVersion: string, kind: string): ResourceRef {
     const ref = this.#monitors.refOf(apiVersion, kind);
     if (ref) return ref;
@@ -202,7 +201,7 @@ class GarbageCollector {
     } catch (error) {
       // If we know the kind but this API server does not serve it yet, a 404 does not prove that the owner is gone.
       const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
-      // Exception: a namespaced owner of a cluster-scoped dependent has no namespace, so its URL is always a 404.
+      // A cluster-scoped dependent gives us no namespace to look in. For a namespaced kind, that always causes a 404.
       const hasPath = !ref.namespaced || namespace !== '';
       if (isNotFound(error) && !(isKnown && hasPath && isPathNotFound(error))) return undefined;
       throw error;

@@ -75,7 +75,7 @@ function refuseLostVolumes({ pod, container, volumes }: StartInput, files: PodFi
     const { name } = volume;
     if (claimNameOf(pod, volume) === undefined || !container.volumeMounts?.some((each) => each.name === name)) continue;
     const path = volumes.get(name) ?? '';
-    // paths in the pod's folder are mount points, which CSI drivers manage
+    // skip paths in the pod's folder, because CSI drivers manage those mount points
     if (!path.startsWith(files.podDir(pod.metadata?.uid ?? '')) && !existsSync(path)) throw new LostVolumeError(name);
   }
 }

@@ -33,8 +33,8 @@ async function makeVolumeFolder(path: string): Promise<void> {
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
  * A volume without a folder counts as new only if its annotation matches `.made/id` and `.made` has no file for it.
- * Otherwise its data is lost or on another machine. The file outlasts its volume, because a backup of any age may bring
- * the PersistentVolume back. Without the file, its pod would silently start with an empty folder.
+ * Otherwise its data is lost or on another machine. We keep `.made/pvc-…` after the volume is deleted, because
+ * restoring a backup may bring the PersistentVolume back. Its pod must not silently start with an empty folder then.
  */
 export class LocalVolumes {
   readonly folder: string;

@@ -15,7 +15,7 @@ import {
 } from './policy-allowances.ts';
 import { familyKeywords, type RulePart } from '../nftables/rule-part.ts';
 
-/** nftables names have at most 255 characters, and a longer one would make nft reject all policies of the node. */
+/** nft rejects all rules if one name exceeds 255 characters. This limit leaves room for a hash, prefix and suffix. */
 const nameCharsMax = 200;
 const shortened = (name: string): string =>
   name.length <= nameCharsMax
@@ -24,7 +24,7 @@ const shortened = (name: string): string =>
 
 const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
-/** Returns this node's rules: a part per policy, per pod, and for host ports. Pod chains jump to earlier parts. */
+/** Returns the rules of this node's policies, pods and host ports. Policies come first, as pod rules jump to them. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
   const read = allowancesOf(policies, view);
   return new Map([
