@@ -8,13 +8,13 @@ import { startControllerManager } from '../controller-manager.ts';
 import type { KubeClient, KubeObject, ResourceClient, ResourceRef } from '../../../client/types.ts';
 
 /** Creates an owner and its dependent. After each read by the collector, another client patches the object. */
-async function start(test: Test, nextPatch: () => object) {
+async function start(test: Test, nextPatch: () => object, finalizers: string[] = []) {
   const server = await startTestServer();
   const client = await server.kubeClient();
   const maps = client.resource(configMaps);
   const { metadata } = await maps.create({ metadata: { name: 'owner' } }, 'default');
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: metadata?.uid ?? '' }];
-  await maps.create({ metadata: { name: 'dependent', ownerReferences } }, 'default');
+  await maps.create({ metadata: { name: 'dependent', ownerReferences, finalizers } }, 'default');
   const resource: KubeClient['resource'] = <T extends KubeObject>(ref: ResourceRef): ResourceClient<T> => {
     const own = client.resource<T>(ref, { metadataOnly: true });
     const get = own.get.bind(own);
@@ -52,9 +52,14 @@ for (const propagationPolicy of ['Background', 'Foreground', 'Orphan'] as const)
   });
 }
 
-void t.test('a dependent that is released just before its deletion stays', async (test) => {
-  const { maps, find, hasRetried } = await start(test, () => ({ metadata: { ownerReferences: null } }));
-  await maps.delete('owner', 'default');
-  await eventually('the deletion is refused', hasRetried);
-  test.ok(await find('dependent'));
-});
+for (const finalizers of [[], ['foregroundDeletion'], ['orphan']]) {
+  void t.test(
+    `a dependent with finalizers [${finalizers.join()}] stays if it is released just in time`,
+    async (test) => {
+      const { maps, hasRetried } = await start(test, () => ({ metadata: { ownerReferences: null } }), finalizers);
+      await maps.delete('owner', 'default');
+      await eventually('the deletion is refused', hasRetried);
+      test.equal((await maps.get('dependent', 'default')).metadata?.deletionTimestamp, undefined);
+    },
+  );
+}

@@ -156,8 +156,8 @@ class GarbageCollector {
     const plan = planItem(live, owners, node.dependents.size > 0);
     if (plan.action === 'dropOwners') await this.#dropOwners(ref, live, (owner) => plan.owners.includes(owner));
     if (plan.action !== 'delete') return;
-    if (plan.policy === 'Foreground') await this.#breakCycle(node, ref, live);
-    await this.#delete(ref, live, plan.policy);
+    const expected = plan.policy === 'Foreground' ? await this.#breakCycle(node, ref, live) : live;
+    await this.#delete(ref, expected, plan.policy);
   }
 
   async #deleteDependentsFirst(node: GraphNode, ref: ResourceRef, live: ObjectMeta): Promise<void> {
@@ -171,11 +171,13 @@ class GarbageCollector {
 
   /**
    * Clears `blockOwnerDeletion` to break a cycle, because two objects that wait for each other would never be deleted.
+   * Returns `live` with the new owner references.
    */
-  async #breakCycle(node: GraphNode, ref: ResourceRef, live: ObjectMeta): Promise<void> {
-    if (!this.#graph.dependentsOf(node).some((dependent) => dependent.isDeletingDependents)) return;
+  async #breakCycle(node: GraphNode, ref: ResourceRef, live: ObjectMeta): Promise<ObjectMeta> {
+    if (!this.#graph.dependentsOf(node).some((dependent) => dependent.isDeletingDependents)) return live;
     const ownerReferences = (live.ownerReferences ?? []).map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await this.#patch(ref, live, 'ownerReferences', ownerReferences);
+    return { ...live, ownerReferences };
   }
 
   async #classify(reference: OwnerReference, namespace: string | undefined): Promise<ClassifiedOwner> {
@@ -256,9 +258,8 @@ class GarbageCollector {
       'deleting an object whose owners are gone',
     );
     try {
-      // Include the resource version, so that an object that just got a new owner is not deleted. Foreground deletion
-      // omits it, because `#breakCycle` may have just changed the object.
-      const preconditions = propagationPolicy === 'Foreground' ? { uid } : { uid, resourceVersion };
+      // Include the resource version, so that an object that just got a new owner is not deleted.
+      const preconditions = { uid, resourceVersion };
       await this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions });
     } catch (error) {
       if (isNotFound(error)) return;
