@@ -93,15 +93,15 @@ export class RecordCheck {
     const before = this.#last.get(name);
     this.#last.set(name, { createRevision, version, lease });
     const fault = (what: string): void => this.#fault(`${printable(key)} at revision ${modRevision} ${what}`);
+    const existed = before !== undefined && before.version > 0;
     if (version === 0) {
-      if (before === undefined && modRevision > this.#meta.compactRevision) fault('is deleted, but did not exist');
+      if (!existed && modRevision > this.#meta.compactRevision) fault('is deleted, but did not exist');
       return;
     }
-    const goesOn = before !== undefined && before.version > 0;
-    if (goesOn ? version !== before.version + 1 : modRevision > this.#meta.compactRevision && version !== 1) {
+    if (existed ? version !== before.version + 1 : modRevision > this.#meta.compactRevision && version !== 1) {
       fault(`has version ${version}, but its previous version is ${before?.version ?? 0}`);
     }
-    const created = goesOn ? before.createRevision : version === 1 ? modRevision : createRevision;
+    const created = existed ? before.createRevision : version === 1 ? modRevision : createRevision;
     if (createRevision !== created || createRevision > modRevision)
       fault(`has the wrong create revision ${createRevision}`);
   }

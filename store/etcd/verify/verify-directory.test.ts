@@ -17,7 +17,7 @@ import type { Test } from 'tap';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import { startEtcdMember } from '../member/member.ts';
 import { bootstrapOf } from '../options/member-options.ts';
-import { indexKey, jsonValue, metaKey, recordKey } from '../state-machine/records.ts';
+import { indexKey, jsonValue, metaKey, recordKey, recordValue } from '../state-machine/records.ts';
 import { restoreBackup } from '../backup/restore.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
@@ -158,6 +158,16 @@ void t.test('verify finds intact records that contradict each other', async (t) 
         await b.write([{ key: recordKey({ modRevision: 61, sub: 0 }), value }]);
       },
       /the record of revision 61 has mod revision 60/,
+    ],
+    [
+      'a key that is deleted twice',
+      async (b) => {
+        for (const modRevision of [60, 61]) {
+          const kv = { key: bytes('p1'), value: bytes(''), modRevision, createRevision: 0, version: 0, lease: 0n };
+          await b.write([{ key: recordKey({ modRevision, sub: 0 }), value: recordValue(kv) }]);
+        }
+      },
+      /"p1" at revision 61 is deleted, but did not exist/,
     ],
     [
       'a value that is not a record',
