@@ -21,7 +21,10 @@ void t.test('an empty device is formatted, and its files survive a remount and t
   t.teardown(() => execFileSync('losetup', ['-d', device]));
   const place = join(folder, 'mounted');
   t.teardown(() => unmountBelow(place));
-  t.equal(await mountDevice(device, place), place);
+  const other = join(folder, 'other');
+  t.teardown(() => unmountBelow(other));
+  t.strictSame(await Promise.all([place, other].map((each) => mountDevice(device, each))), [place, other]);
+  await unmountBelow(other);
   await writeFile(join(place, 'file'), 'kept');
   await unmountBelow(place);
   t.notOk(await isMounted(place));

@@ -1,9 +1,12 @@
 import { execFile } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { OnePerKey } from '../../../base/one-per-key.ts';
 import { isMounted } from './memory-volume.ts';
 
 const run = promisify(execFile);
+/** Pods that share a new device must not both format it. */
+const formatting = new OnePerKey();
 
 /** Returns the type of the device's file system or partition table, or '' for an empty device. */
 const contentOf = async (device: string): Promise<string> => {
@@ -24,7 +27,9 @@ export async function mountDevice(
   options: readonly string[] = [],
 ): Promise<string> {
   if (await isMounted(folder)) return folder;
-  if ((await contentOf(device)) === '') await run(`mkfs.${fsType}`, [device]);
+  await formatting.run(device, async () => {
+    if ((await contentOf(device)) === '') await run(`mkfs.${fsType}`, [device]);
+  });
   await mkdir(folder, { recursive: true });
   await run('mount', ['-o', ['defaults', ...options].join(), device, folder]);
   return folder;
