@@ -96,4 +96,13 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     await eventually('the retry', () => tableId > id);
     await page.locator('tr:has(time)').waitFor();
   });
+
+  await t.test('the first column shows a time as an age too', async (t) => {
+    const at = new Date(Date.now() - 20.5 * 3_600_000).toISOString();
+    const columns = [{ name: 'Last Seen', type: 'time' }];
+    const rows = [{ uid: 'e', namespace: 'shop', name: 'web.1', cells: [at] }];
+    answers.table = { columns, emptyColumns: [], rows, from: 0, total: 100, matching: 100, isComplete: true };
+    await page.evaluate("location.hash = '#/list/events'");
+    t.equal(await page.locator('[data-uid=e] a').textContent(), '20h');
+  });
 });

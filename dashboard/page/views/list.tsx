@@ -109,7 +109,13 @@ function Row({ row, columns, withNamespace, kind, index }: RowProps) {
   return (
     <tr aria-rowindex={index + 2} data-uid={row.uid}>
       <th scope="row">
-        <a href={address}>{String(first === undefined ? row.name : (row.cells[first.index] ?? row.name))}</a>
+        <a href={address}>
+          {first === undefined ? (
+            row.name
+          ) : (
+            <CellText column={first.column} cell={row.cells[first.index] ?? row.name} status={status} />
+          )}
+        </a>
       </th>
       {withNamespace && <td class="namespace">{row.namespace}</td>}
       {others.map(({ column, index: at }) => (
