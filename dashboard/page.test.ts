@@ -8,6 +8,7 @@ import { findPeer, skipUnlessInstalled } from '../testing/peers.ts';
 import type { LogLine } from './model/log-lines.ts';
 import { linkPrefix } from './model/messages.ts';
 import type { FromPage, TopicName } from './model/messages.ts';
+import type { TableRequest } from './model/tables.ts';
 
 t.setTimeout(300_000); // busy machines are slow
 
@@ -32,11 +33,13 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
   const sockets: WebSocketRoute[] = [];
   let draft: unknown;
   let tableId = 0;
+  let tableFrom = 0;
   await page.route(/./, (route) => route.fulfill({ contentType: 'text/html', body: '<body></body>' }));
   await page.routeWebSocket(/./, (socket) => {
     sockets.push(socket);
     socket.onMessage((text) => {
       const message = JSON.parse(String(text)) as FromPage;
+      if ('more' in message && message.id === tableId) tableFrom = (message.more as TableRequest).from;
       if (!('open' in message && message.open in answers)) return;
       if (message.open === 'draft') draft = message.input;
       if (message.open === 'table') tableId = message.id;
@@ -104,5 +107,13 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     answers.table = { columns, emptyColumns: [], rows, from: 0, total: 100, matching: 100, isComplete: true };
     await page.evaluate("location.hash = '#/list/events'");
     t.equal(await page.locator('[data-uid=e] a').textContent(), '20h');
+  });
+
+  await t.test('a list asks for its first rows after a short scroll to the top', async () => {
+    await page.addStyleTag({ content: '.scroller { height: 300px; overflow: auto }' });
+    for (const from of [20, 5, 0]) {
+      await page.evaluate(`document.querySelector('.scroller').scrollTo(0, ${(from + 15) * 30})`);
+      await eventually(`the request for row ${from}`, () => tableFrom === from);
+    }
   });
 });

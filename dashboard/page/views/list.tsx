@@ -182,8 +182,9 @@ function useVisibleRows() {
     const from = Math.max(0, Math.floor(element.scrollTop / rowPx) - spareRows);
     const count = Math.ceil(element.clientHeight / rowPx) + 2 * spareRows;
     const old = view.value;
-    // move in steps, so that scrolling by one row sends no request
-    const isNear = Math.abs(old.from - from) < spareRows / 2 && old.count === count;
+    // move in steps, so that scrolling by one row sends no request. The last step to the top may be short
+    const step = from === 0 ? 1 : spareRows / 2;
+    const isNear = Math.abs(old.from - from) < step && old.count === count;
     if (isNear && old.rowPx === rowPx && old.widthPx === element.clientWidth) return;
     view.value = { from, count, rowPx, widthPx: element.clientWidth };
   };
