@@ -116,4 +116,10 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
       await eventually(`the request for row ${from}`, () => tableFrom === from);
     }
   });
+
+  await t.test('the filter box follows the address', async (t) => {
+    await page.evaluate("location.hash = '#/list/events?q=web'");
+    await page.getByText('100 of 100').waitFor();
+    t.equal(await page.locator('#filter').inputValue(), 'web');
+  });
 });

@@ -147,8 +147,13 @@ const shownText = ({ total, matching, isComplete, isCut }: TableWindow, filter: 
 };
 
 function Filter() {
-  const text = useSignal(route.value.query['q'] ?? '');
+  const applied = route.value.query['q'] ?? '';
+  const text = useSignal(applied);
   const timer = useRef(0);
+  // links and the Back button change the filter too
+  useLayoutEffect(() => {
+    text.value = applied;
+  }, [applied]);
   return (
     <input
       type="search"
