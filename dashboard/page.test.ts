@@ -122,4 +122,14 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     await page.getByText('100 of 100').waitFor();
     t.equal(await page.locator('#filter').inputValue(), 'web');
   });
+
+  await t.test('the menu stays open when more kinds unfold', async (t) => {
+    answers.kinds = [{ id: 'leases', kind: 'Lease' }];
+    await page.evaluate("location.hash = '#/'");
+    await click('Menu');
+    await page.getByText('1 more kinds').click();
+    t.equal(await page.locator('[data-menu=open]').count(), 1);
+    await page.getByText('Leases').click();
+    t.equal(await page.locator('[data-menu=open]').count(), 0);
+  });
 });

@@ -148,7 +148,11 @@ export function Shell({ children }: { children: ComponentChildren }) {
         </button>
         <NamespaceChoice />
       </header>
-      <nav id="ways" aria-label="Views" onClick={() => (isOpen.value = false)}>
+      <nav
+        id="ways"
+        aria-label="Views"
+        onClick={({ target }) => (isOpen.value &&= (target as Element).matches('summary'))}
+      >
         {welcome.value && <Navigation {...welcome.value} />}
       </nav>
       <main id="main" tabIndex={-1}>
