@@ -132,4 +132,13 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     await page.getByText('Leases').click();
     t.equal(await page.locator('[data-menu=open]').count(), 0);
   });
+
+  await t.test('Apply is disabled while its change has no answer', async (t) => {
+    await page.evaluate("location.hash = '#/object/pods/shop/web?tab=edit'");
+    await click('Review the change');
+    await page.locator('.differences').waitFor();
+    delete answers.draft;
+    await click('Apply');
+    t.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled());
+  });
 });

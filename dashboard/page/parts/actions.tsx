@@ -27,11 +27,17 @@ export function Review({ view: { link }, wish, close, onApplied = close }: Revie
   const draft = useSignal<Draft | undefined>(undefined);
   const failure = useSignal('');
   const tried = useSignal('');
+  const isApplying = useSignal(false);
   if (link === undefined) return null;
   const send = (isDryRun: boolean): Promise<Draft> => ask('draft', { of: link, wish, isDryRun });
   const fail = ({ message }: Error): void => {
     failure.value = message;
     draft.value = undefined;
+  };
+  const apply = async (): Promise<void> => {
+    isApplying.value = true;
+    await send(false).then(onApplied, fail);
+    isApplying.value = false;
   };
   const text = JSON.stringify(wish);
   if (tried.value !== text) {
@@ -53,8 +59,8 @@ export function Review({ view: { link }, wish, close, onApplied = close }: Revie
         <button
           type="button"
           class="action main"
-          disabled={draft.value === undefined || isNothing}
-          onClick={() => void send(false).then(onApplied, fail)}
+          disabled={draft.value === undefined || isNothing || isApplying.value}
+          onClick={() => void apply()}
         >
           Apply
         </button>
