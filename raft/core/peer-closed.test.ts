@@ -59,3 +59,16 @@ void t.test('one broken connection does not depose a leader', (t) => {
   }
   t.end();
 });
+
+void t.test('an idle leader does not choose a follower that has just stopped as its successor', (t) => {
+  const group = new CheckedGroup(seededRandom(1), 5, 0, { heartbeatTicks, electionTicks });
+  const { node } = group.member('1');
+  node.campaign('test');
+  group.settle();
+  group.cut.add('1>2').add('2>1');
+  node.peerClosed('2');
+  node.transferLeadership(node.bestSuccessor());
+  group.settle();
+  t.equal(node.leader, '3');
+  t.end();
+});

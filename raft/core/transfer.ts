@@ -25,10 +25,14 @@ export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | 
 
 /** Returns the live voter with the longest log, which can take over leadership soonest; '' if there is none. */
 export function bestSuccessor(raft: Raft): NodeId {
-  let best = { id: '', match: -1 };
+  let best = { id: '', match: -1, replicates: false };
   for (const id of raft.role === 'leader' ? raft.tracker.voters() : []) {
     const peer = raft.tracker.progress.get(id);
-    if (id !== raft.id && peer?.isAlive && peer.match > best.match) best = { id, match: peer.match };
+    if (id === raft.id || !peer?.isAlive) continue;
+    // A peer whose connection has closed counts as alive for up to two election timeouts, but is probed at once.
+    const replicates = peer.state === 'replicate';
+    const winsTie = peer.match === best.match && replicates && !best.replicates;
+    if (peer.match > best.match || winsTie) best = { id, match: peer.match, replicates };
   }
   return best.id;
 }
