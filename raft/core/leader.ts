@@ -113,7 +113,8 @@ export function tickLeader(raft: Raft): void {
  * true if the starved followers form a quorum, so that they could elect a leader by themselves.
  */
 function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
-  const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;
+  const isStarved = (peer: Progress | undefined): boolean =>
+    peer?.recentActive === true && peer.starvedTicks >= stalls.starvedTicksMax;
   let anyIsStarved = false;
   for (const [id, peer] of tracker.progress) {
     const waits = id !== own && peer.isAlive && peer.match < log.lastIndex && peer.state !== 'snapshot';

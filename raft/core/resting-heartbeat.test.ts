@@ -100,3 +100,32 @@ void t.test('an isolated leader steps down equally fast whether idle or busy', (
   t.ok(ticksUntilDown(10) <= 2 * config.electionTicks);
   t.end();
 });
+
+for (const { name, lost, reason, role } of [
+  { name: 'all messages', lost: ['app', 'heartbeat'], reason: 'quorum lost', role: 'leader' },
+  { name: 'only appends', lost: ['app'], reason: 'entries reach no majority', role: 'follower' },
+]) {
+  void t.test(`a busy leader that loses ${name} right after a quorum check steps down with "${reason}"`, (t) => {
+    const group = settled();
+    const member = group.member('1');
+    const { node } = member;
+    heartbeatTicks(group, config.electionTicks);
+    node.propose(Uint8Array.of(1));
+    group.check(member);
+    const reasons: string[] = [];
+    for (let tick = 0; tick < 3 * config.electionTicks && node.role === 'leader'; tick++) {
+      node.tick();
+      const { messages, leaderChanges } = member.takeReady();
+      reasons.push(...leaderChanges.map((change) => change.reason));
+      for (const message of messages) if (!lost.includes(message.type)) group.member(message.to).node.step(message);
+      for (const id of ['2', '3']) group.takeReady(id);
+      while (group.network.length > 0) group.deliver(0);
+    }
+    t.strictSame(reasons, [reason]);
+    group.restart('2');
+    node.campaign('test');
+    group.settle();
+    t.equal(node.role, role, 'it abstains from the next election only after a stall');
+    t.end();
+  });
+}
