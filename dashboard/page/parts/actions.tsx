@@ -43,6 +43,7 @@ export function Review({ view: { link }, wish, close, onApplied = close }: Revie
   if (tried.value !== text) {
     tried.value = text;
     failure.value = '';
+    draft.value = undefined;
     // ignore a late answer to an earlier dry run
     send(true).then(
       (found) => tried.value === text && (draft.value = found),
