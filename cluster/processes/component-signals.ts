@@ -3,17 +3,24 @@ import { processStateOf } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { forgetCopiedRuns } from './copied-runs.ts';
 import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. If the component is a node with real containers, all its processes get the signal. */
+
+/** Signals need no cluster lock, so the records of another cluster's processes may still be here. */
+function ownInitOf(layout: Layout, component: string) {
+  forgetCopiedRuns(layout.dataDir);
+  return namespacesOf(layout).initOf(component);
+}
 
 /**
  * Kills a component. For a node, this is like a power cut. `kubeletOnly` keeps the containers running.
  * Resolves with the PID when all processes have ended.
  */
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
-  const node = namespacesOf(layout).initOf(component);
+  const node = ownInitOf(layout, component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
     throw new UserError(`--kubelet-only needs a node, and ${plainName(component)} is not a node`);
   }
@@ -29,7 +36,7 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
 }
 
 async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 'SIGCONT'): Promise<number> {
-  const node = namespacesOf(layout).initOf(component);
+  const node = ownInitOf(layout, component);
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
   // inside the node's namespaces, a signal to PID -1 reaches all processes except init, whichever user owns them

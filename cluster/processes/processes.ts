@@ -7,6 +7,7 @@ import { type Finding, fault } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
 import type { ExportVariables } from './export-variables.ts';
+import { type RecordedProcess, isCopiedRun } from './copied-runs.ts';
 import { exitMessage } from './exit-message.ts';
 import { machineErrorText } from './lifecycle/machine-error.ts';
 import { componentPids } from './port-owner.ts';
@@ -26,10 +27,7 @@ import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
  * The record of a component's process in <data-dir>/run. Commands find the process by this file, so no supervisor is
  * needed.
  */
-interface RunFile {
-  readonly pid: number;
-  /** the start time, which distinguishes our process from a later one with the same pid */
-  readonly started: string;
+interface RunFile extends RecordedProcess {
   /** the size of the log file when the process started */
   readonly logBytes?: number;
   /** true after `kuorum kill` */
@@ -81,8 +79,11 @@ function searchRun({ dataDir, logDir, pkiDir }: Layout, component: string): RunF
   return run && processStartOf(run.pid) === run.started && processStateOf(run.pid) !== 'gone' ? run : undefined;
 }
 
-const readRun = (layout: Layout, component: string): RunFile | undefined =>
-  (maybeReadJson(runFileOf(layout, component)) as RunFile | undefined) ?? searchRun(layout, component);
+function readRun(layout: Layout, component: string): RunFile | undefined {
+  const file = runFileOf(layout, component);
+  const run = maybeReadJson(file) as RunFile | undefined;
+  return isCopiedRun(layout.runDir, basename(file), run) ? undefined : (run ?? searchRun(layout, component));
+}
 
 export function stateOf(layout: Layout, component: string): ComponentState {
   const stopped: ComponentState = { component, state: 'stopped', pid: undefined };
@@ -231,6 +232,7 @@ export function noteStart(
   const run: RunFile = {
     pid: pid ?? 0,
     started: started ?? '',
+    runDir: layout.runDir,
     logBytes,
     restarts,
     build,

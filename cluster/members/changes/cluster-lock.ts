@@ -9,6 +9,7 @@ import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 import { refuseRoot } from '../../state/folders/cluster-owner.ts';
+import { forgetCopiedRuns } from '../../processes/copied-runs.ts';
 import { refuseSingleProcess } from '../../processes/lifecycle/single-process.ts';
 
 /** How long to wait for the lock. Long enough for another command to stop a component, and usually to start one. */
@@ -59,6 +60,7 @@ export async function withClusterLock<T>(
   const what = (): string => `another \`kuorum\` command to finish (process ${holder})`;
   const lock = await (waiting ? locking : longWaits.during(what, locking));
   try {
+    forgetCopiedRuns(dataDir);
     return await work();
   } finally {
     await lock.release();
