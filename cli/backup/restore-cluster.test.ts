@@ -37,7 +37,11 @@ void t.test(
     client.close();
     const backup = join(folder, 'backup.db');
     writeFileSync(backup, await takeSnapshot(cluster.clientUrl(0)));
-    t.capture(process.stdout, 'write', () => true);
+    const said = t.capture(process.stdout, 'write', () => true);
+    const output = (): string =>
+      said()
+        .map(({ args }) => String(args[0]))
+        .join('');
 
     // the cluster's folder is lost, but cluster.yaml still describes the cluster
     const file = join(folder, 'cluster.yaml');
@@ -51,6 +55,7 @@ void t.test(
       return { restoring };
     });
     await restoring;
+    t.match(output(), /^This is a new cluster in \S+data\. .*\n`kuorum up -f \S+cluster\.yaml` starts/m);
     const first = await Promise.all(replicas.map(storeOf));
     t.equal(new Set(first.map(({ identity }) => identity.clusterId)).size, 1);
     t.equal(new Set(first.map(({ identity }) => identity.memberId)).size, 3);
@@ -76,6 +81,7 @@ void t.test(
     t.notOk(existsSync(join(empty, 'cluster.json')), 'a failed restore creates no cluster');
 
     await restoreCluster(backup, { dataDir, file, bumpRevision: 0 });
+    t.match(output(), /leases\n`kuorum up --data-dir \S+data` starts/);
     const second = await Promise.all(replicas.map(storeOf));
     t.not(
       second[0]!.identity.clusterId,

@@ -4,6 +4,7 @@ import { print } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError } from '../../base/user-error.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import {
   doWork,
@@ -48,6 +49,12 @@ function refuseRunning(layout: Layout): void {
   throw new UserError(
     `${unchanged}, because the cluster is running (${running.join(', ')}). Stop it first with \`kuorum down\``,
   );
+}
+
+/** Returns the flag that chose the cluster. Without it, `kuorum up` would start the current folder's cluster. */
+function clusterFlag({ dataDir, file }: RestoreClusterOptions): string {
+  if (dataDir !== undefined) return ` --data-dir ${shellQuote(dataDir)}`;
+  return file === undefined ? '' : ` -f ${shellQuote(file)}`;
 }
 
 /** Restores the backup into a new folder for each replica. The caller swaps the new stores in once all exist. */
@@ -99,7 +106,9 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
       `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`,
     );
     reportEtcdLog(backup, fromLog);
-    print('`kuorum up` starts the cluster with the restored data.');
+    if (existing === undefined)
+      print(`This is a new cluster in ${place.folder}. To restore into an existing one, name it with --data-dir.`);
+    print(`\`kuorum up${clusterFlag(options)}\` starts the cluster with the restored data.`);
   };
   await withClusterFolder(place, restore, notice);
 }
