@@ -38,6 +38,10 @@ void t.test('verify lists what it checked, and fails with the location of any da
     readdirSync(wal).find((name) => name.endsWith('.wal'))!,
   );
   const content = readFileSync(segment);
+  writeFileSync(segment, content.subarray(0, 1001));
+  await t.rejects(verify(dataDir), { name: 'UserError' });
+  t.match(output(), /log: left unchanged; a start would report: /);
+  t.equal(readFileSync(segment).length, 1001);
   content[1000]! ^= 1;
   writeFileSync(segment, content);
   await t.rejects(verify(dataDir), { name: 'UserError', exitCode: 1, message: `found 1 problem in ${dataDir}` });

@@ -45,7 +45,7 @@ async function checkImage(chunks: AsyncIterable<Uint8Array>): Promise<void> {
 }
 
 function raftLines({ metadata, log, segments, snapshots, notes }: RaftReport): string[] {
-  const lines = notes.map((note) => `log: ${note}`);
+  const lines = notes.map((note) => `log: left unchanged; a start would report: ${note}`);
   if (metadata !== undefined) lines.push(`member ${metadata.nodeId} of cluster ${metadata.clusterId}`);
   if (log !== undefined) {
     const { entries, hardState, lastIndex, lastTerm, mark } = log;
