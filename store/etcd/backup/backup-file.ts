@@ -75,7 +75,7 @@ export class BackupFile {
     }
     if (!hasHash(size) && needsHash && checkHash) {
       throw new BackupError(
-        `${file} has no SHA-256 at its end (${size} bytes): it is compressed, was cut off, or was copied from a data directory; ` +
+        `${file} has no SHA-256 at its end (${size} bytes): it is not a backup, is compressed, was cut off, or was copied from a data directory; ` +
           'if it was copied, pass --skip-hash-check to `kuorum restore` or `kuorum snapshot restore`',
       );
     }

@@ -196,6 +196,7 @@ void t.test('restoring a damaged backup fails with the file name and offset, and
     message: `${file} is damaged at byte ${3 * 4096 + 16}: an element reaches beyond its page`,
   });
   await t.rejects(restore(sound.subarray(0, -100)), { message: /has no SHA-256 at its end/ });
+  await t.rejects(restore(Buffer.from('replicas: 3')), { message: /it is not a backup/ });
   await t.rejects(restore(sound.subarray(0, -32)), { message: /--skip-hash-check/ });
   for (const skipHashCheck of [false, true]) {
     await t.rejects(restore(gzipSync(sound), { skipHashCheck }), { message: /is a gzip file.*kuorum replay/ });
