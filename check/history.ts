@@ -284,8 +284,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response that granted the lock, or a later one. A later one requires `created`, because the key
-   * may no longer exist at that revision
+   * the revision of the response that granted the lock, or a later revision. If it is later, `created` must be set,
+   * because the key may have been deleted by then
    */
   readonly revision: number;
   /** the key's create revision */

@@ -20,7 +20,7 @@ const rankOf = ({ object }: FoundObject): number =>
   firstKinds.includes(`${object.apiVersion} ${object.kind}`) ? 0 : 1;
 
 export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
-/** True if the API ignored the status in the request (the second argument), so that `stored` lacks it. */
+/** True if the sent object has a `status` that `stored` does not match, which means that the API ignored it. */
 export const lacksStatus = (
   stored: object,
   { status }: { readonly kind?: string; readonly status?: unknown },

@@ -33,7 +33,7 @@ const statusMethod = '/etcdserverpb.Maintenance/Status';
 const statusRequest = etcdWire.codec('etcdserverpb.StatusRequest');
 const statusResponse = etcdWire.codec<StatusMessage>('etcdserverpb.StatusResponse');
 
-/** The connection to one member. If the member is dead, all running calls end at once. */
+/** The connection to one member. If `pingOrReset` finds the member dead, all running calls end at once. */
 export class EtcdChannel {
   readonly url: string;
   /** '' until the first answer to a ping */

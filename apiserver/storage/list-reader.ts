@@ -30,7 +30,7 @@ export interface ListResult {
   readonly remainingItemCount: number | undefined;
 }
 
-/** The cached objects that match a list request, up to its limit. */
+/** The cached objects for a list request without a selector, up to its limit. */
 interface Found {
   readonly items: readonly CachedObject[];
   /** the number of remaining objects that did not fit on this page */

@@ -24,8 +24,8 @@ export interface NewSource {
 }
 
 /**
- * Returns a pod's log sources that are not in `known`. That includes a container's previous run, which may have begun
- * and ended between two updates of the pod, but not if we see the container for the first time.
+ * Returns a pod's log sources that are not in `known`. For a container that we have seen before, this includes its
+ * previous run, which may have begun and ended between two updates of the pod.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>

@@ -94,7 +94,7 @@ export class TableList implements Follower<ApiTable>, TableSource {
     try {
       await followList(resource, filter, this, signal);
     } catch (error) {
-      // if the user may no longer list either, reject with that refusal, because the page retries it
+      // if listing is now forbidden as well as watching, throw the list's error, which makes the page retry
       if (this.#isComplete && isForbidden(error)) await resource.list({ ...filter, limit: 1, signal });
       throw error;
     }

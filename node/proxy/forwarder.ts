@@ -127,7 +127,7 @@ export class Forwarder implements ServiceBackend {
   readonly #log: Log;
   readonly #listeners = new Map<string, Listener>();
   #hosts: ReadonlySet<string> = new Set();
-  /** the Services with `loadBalancerSourceRanges`, each of which has caused a warning */
+  /** the Services with `loadBalancerSourceRanges` that we have already warned about */
   #restricted: ReadonlySet<string> = new Set();
 
   constructor(families: readonly Family[], log: Log) {

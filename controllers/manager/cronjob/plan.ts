@@ -26,7 +26,7 @@ const endingOf = (job: Job): Ending | undefined =>
   job.status?.conditions?.find((c) => (c.type === 'Complete' || c.type === 'Failed') && c.status === 'True')
     ?.type as Ending;
 
-/** Returns the finished Jobs that exceed the history limits, oldest first. */
+/** Returns the oldest successful Jobs and the oldest failed Jobs, as many as exceed each history limit. */
 export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
   const startedMs = (job: Job): number => Date.parse(job.status?.startTime ?? '') || Infinity;
   const nameOf = (job: Job): string => job.metadata?.name ?? '';

@@ -95,7 +95,7 @@ async function receive(client: RegistryClient, { digest, size }: Descriptor, par
 
 /**
  * Downloads a blob to a file, and checks its digest. If the file has the start of the blob, it resumes from there.
- * `onBytes` gets the size of each received chunk.
+ * `onBytes` gets the size already on disk, then each change in size. A restart makes that change negative.
  */
 export async function download(
   client: RegistryClient,

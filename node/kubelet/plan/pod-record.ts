@@ -26,9 +26,9 @@ export interface Waiting {
 export interface Failure {
   readonly reason: string;
   readonly message: string;
-  /** set if the node ended the pod: the longest grace period of its containers */
+  /** set if the node ended the pod: the upper limit for its containers' grace period */
   readonly graceMs?: number;
-  /** true if the pod is not at fault. It gets the condition DisruptionTarget, which a Job may ignore */
+  /** true if the pod is not at fault. It gets the condition DisruptionTarget, so a Job can ignore the failure */
   readonly isDisruption?: boolean;
 }
 
