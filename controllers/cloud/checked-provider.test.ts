@@ -107,3 +107,10 @@ void t.test('providerChecks finds absent, misspelled, incomplete and failing par
     'cloud provider mine: instances.exists(): 401',
   ]);
 });
+
+void t.test('providerChecks deletes its route if the check fails', async (t) => {
+  let count = 0;
+  const routes = { create: async () => void count++, delete: async () => void count--, list: async () => [] };
+  await t.rejects(providerChecks({ name: 'mine', routes }).at(-1)!.run());
+  t.equal(count, 0);
+});

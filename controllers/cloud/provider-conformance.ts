@@ -115,8 +115,11 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
       title: 'routes: create() adds a route, list() returns it, and delete() removes it',
       run: async () => {
         await routes.create(route);
-        assert.equal(await isListed(), true);
-        await routes.delete(route);
+        try {
+          assert.equal(await isListed(), true);
+        } finally {
+          await routes.delete(route);
+        }
         assert.equal(await isListed(), false);
       },
     });
