@@ -10,6 +10,7 @@ void t.test('TableList replaces the ages that the server printed with times', as
     ['Synced', 'date', '1d', '2026-01-01T12:00:00Z'],
     ['Created At', 'date', '2020-01-01T00:00:00Z', '2020-01-01T00:00:00Z'],
     ['Restarts', 'string', '3 (5m ago)', '3 (2026-01-02T11:55:00Z ago)'],
+    ['Age', 'integer', 42, 42],
     ['Duration', 'string', '5m', '5m'],
   ] as const) {
     const list = new TableList(() => {});

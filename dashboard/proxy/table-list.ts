@@ -141,14 +141,14 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   #readColumns(definitions: NonNullable<ApiTable['columnDefinitions']>): void {
-    // the page computes the Age column itself, because the server's formatted age would soon be stale
-    this.#ageColumn = definitions.findIndex(({ name }) => name === 'Age');
     this.#columns = definitions.map(({ name, type, description = '', priority = 0 }) => ({
       name,
       description,
       type:
-        type === 'date' || ageColumns.has(name) ? 'time' : type === 'integer' || type === 'number' ? 'number' : 'text',
+        type === 'integer' || type === 'number' ? 'number' : type === 'date' || ageColumns.has(name) ? 'time' : 'text',
       isWide: priority > 0,
     }));
+    // the page computes the Age column itself, because the server's formatted age would soon be stale
+    this.#ageColumn = this.#columns.findIndex(({ name, type }) => name === 'Age' && type === 'time');
   }
 }
