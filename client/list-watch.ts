@@ -86,7 +86,7 @@ export class ListWatch<T extends KubeObject> {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;
   }
 
-  /** How long lists and watches have been failing without a success in between; 0 if they are not failing. */
+  /** How long lists and watches have been failing in a row, or 0. A watch counts as a success only once it ends. */
   get failingMs(): number {
     return this.#failingSinceMs === undefined ? 0 : this.#clock.monotonicMs() - this.#failingSinceMs;
   }

@@ -81,7 +81,7 @@ const inVersion = (info: ResourceInfo, version: string): ResourceInfo => ({
   ),
 });
 
-/** The alpha and beta versions of these resources, which are served only when enabled. */
+/** The alpha and beta versions of `resources`. They are served only when enabled. */
 export const unstableResources: readonly ResourceInfo[] = unstableVersions.flatMap(
   ({ group, version, resources: names, main = 'v1' }) =>
     resources

@@ -56,8 +56,8 @@ const equivalentsOf = ({ entry, subresource }: AdmissionRequest): readonly Resou
   );
 
 /**
- * Returns the request's resource if a rule matches it. With `matchPolicy: Equivalent`, it may instead return another
- * API version of that resource for the first rule that matches one. Returns undefined if no rule matches.
+ * Returns the request's resource if a rule matches it. Otherwise, with `matchPolicy: Equivalent`, returns another
+ * API version of it that a rule matches; earlier rules win. Returns undefined if no rule matches.
  */
 export const matchRules = (
   rules: readonly NamedRuleWithOperations[],

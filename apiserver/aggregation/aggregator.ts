@@ -73,7 +73,7 @@ export class Aggregator {
   #documents = new Map<string, string | undefined>();
   #discovered: { readonly inputs: readonly unknown[]; readonly resources: readonly ResourceInfo[] } | undefined;
   #localKnown: readonly ResourceInfo[] | undefined;
-  /** the change count of the APIServices at the last `keepLocal` */
+  /** the value of `services.changes` at the last successful `keepLocal` */
   #changesKnown = 0;
   #running: Promise<void> | undefined;
 

@@ -35,7 +35,7 @@ export interface FleetPodsOptions {
 const workers = 16;
 const byNode = 'node';
 
-/** True if the pod's status needs no further update until someone changes the pod. */
+/** True if the pod's status needs no further update as time passes. */
 function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
   // if an init container fails, the pod's phase becomes Failed while its sidecars are still running

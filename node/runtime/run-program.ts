@@ -51,7 +51,7 @@ class ProgramStarter {
     const answer = `printf '%s %s %.${outputBytesMax}s\\0' ${id} $? "$text"`;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
-      // if the shell exits on an error, all waiting calls reject. `jobs` clears finished programs from its job table
+      // `jobs` clears finished programs from the shell's job table
       this.#running().stdin?.write(`{ text=$(${source}{ ${command}; } 2>&1${from}); ${answer}; } &\njobs >/dev/null\n`);
       this.#hold();
     });

@@ -90,7 +90,7 @@ export class WatchStream {
       if (this.#stream.pendingBytes > pendingBytesMax) await this.#stream.drained();
       if (this.#stream.signal.aborted) this.abort();
     }
-    // an empty body is not valid gzip
+    // if the watch sent nothing, compress an empty chunk, because an empty body is not valid gzip
     if (this.#endWhenSent && !this.#hasWritten && this.#wrap !== undefined) {
       const empty = await this.#wrap(new Uint8Array());
       if (!this.#ended) this.#stream.write(empty);

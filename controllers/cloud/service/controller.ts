@@ -85,7 +85,7 @@ class ServiceBalancers {
     return key;
   }
 
-  /** Cleans up after a Service that was deleted without our finalizer. `uid` identifies the key's current Service. */
+  /** Deletes the load balancer of a Service deleted without our finalizer. Keeps it if its Service has this `uid`. */
   async removeLeftover(key: string, uid?: string): Promise<void> {
     const old = this.#known.get(key)?.service;
     if (old === undefined || old.metadata?.uid === uid) return;

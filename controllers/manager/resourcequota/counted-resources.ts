@@ -6,7 +6,7 @@ import { periodicController } from '../periodic.ts';
 
 /** the minimum interval between API discoveries while a quota names an unknown resource */
 export const refreshMsMin = 10_000;
-/** the timeout for an informer's initial list, which may never arrive. It is short because the wait blocks a worker */
+/** how long to wait for an informer's initial list. The wait is short because it blocks a worker */
 const firstListMsMax = 2_000;
 
 interface Watched {

@@ -63,8 +63,8 @@ export class StaticPods {
     await this.#read();
     this.#run();
     const what = 'sync the mirrors of static pods';
-    // without a manifest path there is nothing to poll.
-    // Leftover mirror pods are still removed, because their events trigger a sync
+    // Without a manifest path there is nothing to poll.
+    // Leftover mirror pods are still removed, because their events trigger a sync.
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
     this.#rounds = new PeriodicTask(options, () => this.#sync()).schedule();
     if (this.#isRecheckPending) void this.#rounds.now();
