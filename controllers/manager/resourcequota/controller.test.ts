@@ -1,10 +1,12 @@
 import t from 'tap';
 import type { ResourceQuota } from '../../../api/types/core-v1.ts';
-import { sleep } from '../../../base/clock.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { pods, resourceQuotas } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
+import type { ControllerContext } from '../controller-context.ts';
+import { CountedResources } from './counted-resources.ts';
 import { secondCheckMs } from './quota-usage.ts';
 
 /** slightly longer than `secondCheckMs`, the delay after which the controller rechecks a quota that it has updated */
@@ -94,4 +96,16 @@ void t.test('a deleted quota still releases usage while a finalizer keeps it', a
   await eventually('the pod is counted', () => used() === '1');
   store.delete(pods, 'default', 'p', undefined);
   await eventually('its usage is released', () => used() === '0');
+});
+
+void t.test('concurrent counts all wait for the first discovery', async (test) => {
+  const { client } = await startCluster(test, { controllers: ['resourcequota-controller'], leaderElect: false });
+  const settings = { discoveryPeriodMs: 60_000 };
+  const informer = { synced: async () => {}, addHandlers: () => {}, lister: { list: () => [] } };
+  const informers = { has: () => true, informer: () => informer };
+  const context = { client, informers, settings, clock: systemClock };
+  const counted = new CountedResources(context as unknown as ControllerContext, () => {});
+  const lists = await Promise.all(['a', 'b'].map((namespace) => counted.list('', 'configmaps', namespace)));
+  await counted.stop();
+  test.strictSame(lists, [[], []]);
 });

@@ -110,7 +110,9 @@ export class CountedResources {
   }
 
   async #refOf(id: string): Promise<ResourceRef | undefined> {
-    const found = (await this.#known?.catch(() => undefined))?.get(id);
+    const known = this.#known;
+    const found = (await known?.catch(() => undefined))?.get(id);
+    if (found === undefined && known !== this.#known) return this.#refOf(id); // another caller has started a discovery
     const nowMs = this.#context.clock.monotonicMs();
     if (found !== undefined || nowMs - this.#askedMs < refreshMsMin) return found;
     this.#askedMs = nowMs;
