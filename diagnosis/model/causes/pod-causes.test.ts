@@ -5,6 +5,7 @@ import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/probl
 import { briefOf } from '../brief.ts';
 import { fieldInTemplate } from '../evidence.ts';
 import type { AnyObject } from '../object.ts';
+import { selectionCause } from './scheduling-causes.ts';
 
 const longAgo = ago(3600);
 const event = (reason: string, message: string): AnyObject => eventOf('Pod/web-1', reason, message);
@@ -507,4 +508,11 @@ void t.test('a terminating claim names the workload that mounts it, even if its 
 
 void t.test('fieldInTemplate finds no template in a custom resource whose spec is null', async (t) => {
   t.equal(fieldInTemplate({ spec: null as never }, 'spec.containers.0.image'), undefined);
+});
+
+void t.test('selectionCause names the matchFields of a node affinity', async (t) => {
+  const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n2'] }] }];
+  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+  const cause = selectionCause({ spec: { containers: [], affinity } }, [{ metadata: { name: 'n1' } }]);
+  t.equal(cause?.why, 'It requires metadata.name In n2.');
 });

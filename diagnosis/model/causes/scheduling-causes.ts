@@ -159,8 +159,10 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
     });
   }
   const terms = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  const wanted = terms?.map(({ matchExpressions = [] }) =>
-    matchExpressions.map((each) => [each.key, each.operator, each.values?.join()].join(' ').trim()).join(' and '),
+  const wanted = terms?.map(({ matchExpressions = [], matchFields = [] }) =>
+    [...matchExpressions, ...matchFields]
+      .map((each) => [each.key, each.operator, each.values?.join()].join(' ').trim())
+      .join(' and '),
   );
   const [part, field] = wanted
     ? ['node affinity', 'spec.affinity.nodeAffinity']
