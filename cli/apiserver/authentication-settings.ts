@@ -60,7 +60,7 @@ function oidcFrom(values: FlagValues): JwtSettings[] {
   return [
     {
       issuer,
-      // an empty file stands for the public CAs
+      // if the file is empty, trust the system's CAs
       ...(ca !== undefined &&
         readPem('oidc-ca-file', ca) !== '' && { ca: readPemOf('certificate', 'oidc-ca-file', ca) }),
       audiences: [clientId],

@@ -142,7 +142,7 @@ function linesOf({ check, state, text, mend }: Finding): string {
   return mend === undefined ? line : `${line}\n${' '.repeat(nameWidth + 2)}${pc.cyan(`→ ${mend}`)}`;
 }
 
-/** Without --data-dir, the suggested commands would act on the current folder's cluster. */
+/** Reminds the user to add --data-dir, or the suggested commands would act on the current folder's cluster. */
 function reminderOf(subject: Subject, findings: readonly Finding[]): string[] {
   const suggestsCommand = findings.some(({ mend = '' }) => /(^|`)kuorum \w/.test(mend));
   if (!suggestsCommand || 'check' in subject || !subject.hasData) return [];

@@ -50,7 +50,7 @@ const revisionOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 
 interface Kept {
   readonly compacted: number;
-  /** the last entry of each key at or before the compaction revision */
+  /** for each key that exists at the compaction revision, the encoded revision (in hex) of its value at that point */
   readonly states: ReadonlySet<string>;
 }
 

@@ -8,7 +8,7 @@ import { isAtRest } from './is-at-rest.ts';
 const periodMs = 400;
 const roundsPerReadiness = 5;
 const restingPeriodMs = 2_000;
-/** While idle, check readiness only every n-th `restingPeriodMs`, because each request wakes the API server. */
+/** While idle, check readiness only once in this many rounds, because each request wakes the API server. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /**

@@ -249,7 +249,7 @@ export class RecordLog {
     const { slotsMin, slotsMax, bytesMin, bytesMax } = this.#limits;
     previous?.seal();
     const slots = Math.min(slotsMax, Math.max(slotsMin, 2 * (previous?.count ?? 0)));
-    // `bytes` is an upper bound. Without adding it, a segment of one record could be followed by such segments forever
+    // add `bytes` so that segments grow: it overestimates a record, so twice the used bytes may again fit only one
     const usual = Math.min(bytesMax, Math.max(bytesMin, 2 * (previous?.usedBytes ?? 0) + bytes));
     const id = this.#freeIds.pop() ?? this.#segments.length;
     assert(id < segmentsMax, 'positions stay small integers');

@@ -15,7 +15,7 @@ const overheadBytesMax = 50;
 /** a tag, and 53 bits as a varint */
 const numberBytesMax = 9;
 
-/** A record whose message is already as `writeMessage` would write it. */
+/** A record that is already encoded, with the same bytes that `writeMessage` would write. */
 export interface EncodedRecord extends RecordNumbers {
   readonly message: Uint8Array;
   readonly name: KeyName;

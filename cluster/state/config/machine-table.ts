@@ -1,5 +1,5 @@
 /**
- * An entry in the table of machines. The table is created the first time `kuorum invite` runs. See
+ * The table of machines. It is created the first time `kuorum invite` runs. See
  * docs/internals/machines.md for the design.
  */
 import { existsSync, readFileSync } from 'node:fs';

@@ -40,7 +40,7 @@ function ownerOfNewFiles(folder: string): number | undefined {
   }
 }
 
-/** False for root without sudo, who may use any cluster: a CI cache may have changed the owner of root's files. */
+/** True under sudo. Plain root may use any cluster, because a CI cache may have changed the owner of root's files. */
 export const isSudo = (): boolean => process.geteuid?.() === 0 && Number(process.env['SUDO_UID']) > 0;
 
 /** If sudo runs this process, and its files would lock out the owner of `path`, returns that owner's name. */
