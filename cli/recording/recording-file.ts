@@ -136,7 +136,12 @@ export async function unpackRecording(file: string, folder: string): Promise<voi
     parser.end();
     if (!unpacker.found.has('about.json') || !unpacker.found.has('store.db')) throw new Error('parts are missing');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new UserError(`${file}: no such file`);
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') throw new UserError(`${file}: no such file`);
+    // EEXIST means that the archive has the same path twice
+    if (syscall !== undefined && code !== 'EEXIST') {
+      throw new UserError(`cannot unpack ${file} into ${folder}: ${messageOf(error)}`, 1, { cause: error });
+    }
     throw new UserError(`${file} is not a recording of Kuorum, or is damaged: ${messageOf(error)}`, 1, {
       cause: error,
     });
