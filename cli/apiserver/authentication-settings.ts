@@ -93,6 +93,20 @@ export function requestHeaderFrom(values: FlagValues): ApiServerOptions['request
   };
 }
 
+const certificatesIn = (pem: string): string[] => pem.replace(/\s/g, '').match(/BEGINCERTIFICATE-----[^-]+/g) ?? [];
+
+/** Warns if clients can pose as the front proxy. Kubernetes refuses that; earlier Kuorum releases did not. */
+function warnOfSharedCa(proxy: ApiServerOptions['requestHeader'], values: FlagValues, log: Log): void {
+  const path = values.optional('client-ca-file');
+  if (proxy === undefined || path === undefined || proxy.allowedNames.length > 0) return;
+  const ofClients = certificatesIn(readPem('client-ca-file', path));
+  if (!certificatesIn(proxy.clientCa).some((each) => ofClients.includes(each))) return;
+  log.warn(
+    { flag: 'requestheader-client-ca-file' },
+    'this file and --client-ca-file share a CA, so its clients can act as any user. Set --requestheader-allowed-names',
+  );
+}
+
 function tokenWebhookFrom(values: FlagValues): ApiServerOptions['tokenWebhook'] {
   const flag = 'authentication-token-webhook-config-file';
   const path = values.optional(flag);
@@ -159,10 +173,12 @@ export function authenticationFrom(
   egress: Egress,
   log: Log,
 ): Authentication {
+  const requestHeader = requestHeaderFrom(values);
+  warnOfSharedCa(requestHeader, values, log);
   return {
     ...issuersFrom(values, given, egress, log),
     tokenWebhook: tokenWebhookFrom(values),
     bootstrapTokens: values.boolean('enable-bootstrap-token-auth'),
-    requestHeader: requestHeaderFrom(values),
+    requestHeader,
   };
 }

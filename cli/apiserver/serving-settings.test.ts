@@ -3,8 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, unlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { silentLog, type Log } from '../../base/log.ts';
 import { selfSigned } from '../etcd/self-signed.ts';
 import { readApiserverFlags } from './read-flags.ts';
+import { serverSettings } from './server-settings.ts';
 import { servingTlsFrom } from './serving-settings.ts';
 
 void t.test('--cert-dir contains the served certificate', async (t) => {
@@ -36,4 +38,22 @@ void t.test('--cert-dir contains the served certificate', async (t) => {
   const earlier = await selfSigned(join(folder, 'old', 'apiserver'), ['example.org'], 1);
   t.equal(await served('old'), readFileSync(earlier.cert, 'utf8'), 'the older file layout still works');
   t.notOk(existsSync(join(folder, 'old', 'apiserver.crt')));
+});
+
+void t.test('a client CA bundle that contains the front proxy CA causes a warning', async (t) => {
+  const folder = t.testdir();
+  const proxy = await selfSigned(join(folder, 'proxy'), ['example.com'], 1);
+  const client = await selfSigned(join(folder, 'client'), ['example.org'], 1);
+  const bundle = join(folder, 'bundle.crt');
+  writeFileSync(bundle, [client, proxy].map(({ cert }) => readFileSync(cert, 'utf8')).join('\n'));
+  const warns = (...flags: string[]): boolean => {
+    const warnings: unknown[] = [];
+    const log: Log = { ...silentLog, warn: (_, text) => void warnings.push(text) };
+    const common = ['--etcd-servers=http://127.0.0.1:2379', `--requestheader-client-ca-file=${proxy.cert}`];
+    serverSettings(readApiserverFlags([...common, ...flags]), log);
+    return warnings.join().includes('share a CA');
+  };
+  t.equal(warns(`--client-ca-file=${bundle}`), true);
+  t.equal(warns(`--client-ca-file=${bundle}`, '--requestheader-allowed-names=proxy'), false);
+  t.equal(warns(`--client-ca-file=${client.cert}`), false);
 });
