@@ -45,6 +45,21 @@ if (!hasOwnNetwork) {
   const skip = spawnSync('unshare', [...ownNamespaces, 'true']).status !== 0 && 'needs root on Linux';
   void t.test('data folders on mount points', { skip }, inOwnNetwork);
 } else {
+  const skip = !readFileSync('/proc/filesystems', 'utf8').includes('overlay') && 'needs overlayfs';
+  void t.test("folders in a container image's layer can be moved and deleted", { skip }, async (t) => {
+    const cwd = join(folderWithDisks(t), 'disk-1');
+    for (const name of ['a', 'b']) write(join(cwd, 'lower', name), name);
+    for (const name of ['upper', 'work', 'merged']) mkdirSync(join(cwd, name));
+    const layers = 'lowerdir=lower,upperdir=upper,workdir=work,redirect_dir=nofollow';
+    execFileSync('mount', ['-t', 'overlay', '-o', layers, 'overlay', 'merged'], { cwd });
+    t.teardown(() => execFileSync('umount', ['merged'], { cwd }));
+    const at = (name: string): string => join(cwd, 'merged', name);
+    moveFolder(at('a'), at('c'));
+    deleteFolder(at('b'));
+    t.strictSame(['a', 'b', 'c'].map(at).map(existsSync), [false, false, true]);
+    t.equal(read(at('c')), 'a');
+  });
+
   void t.test('random moves and deletions have the same effect on mount points as on plain folders', async (t) => {
     const root = folderWithDisks(t);
     const names = ['disk-1', 'disk-2', 'plain-1', 'plain-2'];

@@ -44,12 +44,16 @@ export function hasContent(dir: string, ignored?: string): boolean {
   }
 }
 
-/** Renames a folder durably. Returns false, and changes nothing, if `from` or `to` is a mount point. */
+/**
+ * Renames a folder durably. Returns false, and changes nothing, if `from` or `to` is a mount point (EBUSY), or if
+ * `from` is part of a container's image (EXDEV).
+ */
 function maybeRename(from: string, to: string): boolean {
   try {
     renameSync(from, to);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EBUSY') return false;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EBUSY' || code === 'EXDEV') return false;
     throw error;
   }
   syncToDisk(dirname(to));
@@ -95,7 +99,7 @@ export function deleteFolder(dir: string): void {
   if (!existsSync(dir)) return;
   if (maybeRename(dir, deleted)) return remove(deleted);
   removeOrEmpty(dir);
-  syncToDisk(dir);
+  syncToDisk(existsSync(dir) ? dir : dirname(dir));
 }
 
 /** Moves a folder's content into its parent, and deletes the folder. */
