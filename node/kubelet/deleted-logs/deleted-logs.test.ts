@@ -50,15 +50,20 @@ void t.test('DeletedLogs keeps the logs of a pod for an hour, even across a rest
   t.strictSame(await readdir(join(dir, 'deleted')), []);
 });
 
-void t.test('DeletedLogs removes the logs of a pod if the disk is full', async (t) => {
-  const dir = t.testdir({ pods: { web: { app: { '0.log': 'x' } } } });
-  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
-  const { restore } = t.capture(promises, 'writeFile', () => Promise.reject(full));
-  syncBuiltinESMExports();
-  const logs = new DeletedLogs(join(dir, 'deleted'), systemClock);
-  await t.resolves(logs.keep({ metadata: { uid: 'u1' } }, join(dir, 'pods', 'web')));
-  restore();
-  syncBuiltinESMExports();
-  await logs.stop();
-  t.strictSame(await readdir(join(dir, 'pods')), []);
-});
+for (const [call, code] of [
+  ['writeFile', 'ENOSPC'],
+  ['rename', 'EXDEV'],
+] as const) {
+  void t.test(`DeletedLogs removes the logs of a pod if ${call} fails with ${code}`, async (t) => {
+    const dir = t.testdir({ pods: { web: { app: { '0.log': 'x' } } } });
+    const error = Object.assign(new Error(code), { code });
+    const { restore } = t.capture(promises, call, () => Promise.reject(error));
+    syncBuiltinESMExports();
+    const logs = new DeletedLogs(join(dir, 'deleted'), systemClock);
+    await t.resolves(logs.keep({ metadata: { uid: 'u1' } }, join(dir, 'pods', 'web')));
+    restore();
+    syncBuiltinESMExports();
+    await logs.stop();
+    t.strictSame(await readdir(join(dir, 'pods')), []);
+  });
+}

@@ -69,8 +69,10 @@ export class DeletedLogs {
       await writeFile(join(logDir, factsFile), JSON.stringify(pod));
       await rename(logDir, folder);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-      await rm(logDir, { recursive: true, force: true }); // deleting a pod must free space on a full disk
+      const { code } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOSPC' && code !== 'EXDEV') throw error;
+      // neither a full disk nor a folder that cannot be renamed may block the pod's deletion
+      await rm(logDir, { recursive: true, force: true });
     }
     this.#kept.delete(folder);
     this.#prune();
