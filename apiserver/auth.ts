@@ -54,7 +54,7 @@ export interface AuthOptions extends AuthSettings {
 export interface Auth {
   readonly authenticators: readonly Authenticator[];
   readonly authorizer: Authorizer;
-  /** the stages in order: authenticate, impersonate, authorize */
+  /** the request stages from authentication to authorization, in order, including audit and fairness */
   readonly stages: readonly Stage[];
   readonly reviews: readonly ReviewEndpoint[];
   readonly hooks: readonly PostStartHook[];

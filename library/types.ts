@@ -31,8 +31,9 @@ export interface ClusterOptions {
    */
   readonly snapshot?: string;
   /**
-   * Flags for Kubernetes' components, without `--`, for example `{ 'kube-apiserver': { 'runtime-config': 'api/all=true'
-   * } }`. `kuorum apiserver --help` lists those of the API server. Default: none.
+   * Flags for Kubernetes' components, without `--`, for example
+   * `{ 'kube-apiserver': { 'runtime-config': 'api/all=true' } }`.
+   * `kuorum apiserver --help` lists those of the API server. Default: none.
    */
   readonly flags?: ComponentFlags;
   /** Keeps the cluster's data in this folder. By default it is in a temporary one, which `stop()` deletes. */

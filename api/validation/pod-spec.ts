@@ -75,7 +75,7 @@ function validateHost(spec: PodSpec, path: string, isPod: boolean): FieldError[]
   return errors;
 }
 
-/** A pod with its own user namespace cannot use the host's network, PID or IPC namespace. */
+/** A pod with its own user namespace cannot use the host's network, PID or IPC namespace, or block devices. */
 function validateHostUsers(spec: PodSpec, path: string): FieldError[] {
   if (spec.hostUsers !== false) return [];
   const why = 'when `hostUsers` is false';

@@ -65,7 +65,7 @@ export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: Writ
   dropDisabled(entry, object, undefined, asked);
 }
 
-/** Each try to allocate needs its own spec, because the allocator fills in addresses and ports. */
+/** Copies a Service for one allocation attempt, because the allocator writes addresses and ports into its spec. */
 export function copyForAllocator(object: KubeObject): KubeObject {
   const spec = object['spec'] as ServiceSpec | undefined;
   return { ...object, spec: { ...spec, ...(spec?.ports && { ports: spec.ports.map((port) => ({ ...port })) }) } };
@@ -81,7 +81,7 @@ const subresourceFields: Readonly<Record<string, string>> = {
 
 /**
  * Prepares a changed object: restores the fields that the request may not change. A write to the main resource may
- * change everything except the status. A write to `status` or `finalize` may change only the metadata and one field
+ * change everything except the status. A write to a subresource may change only the metadata and one field
  * (see `subresourceFields`).
  */
 export function prepareChange(
@@ -100,7 +100,7 @@ export function prepareChange(
     resourceVersion: before.resourceVersion,
   };
   const fixed = ['deletionTimestamp', 'deletionGracePeriodSeconds', 'generation'] as const;
-  // keep values that would begin a deletion or change its grace period, so that validation refuses them
+  // if the request tries to begin a deletion or change its grace period, keep its value, so that validation refuses it
   const isRefused = {
     deletionTimestamp: before.deletionTimestamp === undefined && Boolean(metadata.deletionTimestamp),
     deletionGracePeriodSeconds: metadata.deletionGracePeriodSeconds !== undefined,

@@ -146,7 +146,7 @@ export class FaultRunner {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
     const { required, afterFault, load, web } = this.#options;
     const { number, fault, entry, durationMs } = planned;
-    // a run passes only if each required fault ran in full once, so only an interruption may cut that one short
+    // each required fault must run in full once, so its first occurrence ends early only if the run is interrupted
     const isRequired = required.includes(entry) && !this.happened.has(entry);
     const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);

@@ -55,8 +55,8 @@ function writePlans(run: Run, naming: Naming): Plan[] {
     const occurrence = (counts.get(id) ?? 0) + 1;
     counts.set(id, occurrence);
     if (occurrence > occurrencesMax) return [];
-    // rank deletions first, because they cannot be undone. Rank status updates and repeated writes last, because they
-    // rarely reveal a new bug
+    // rank deletions first, because they cannot be undone. Rank writes to subresources (such as status) and repeated
+    // writes last, because they rarely reveal a new bug
     const sort = `${write.step} ${write.verb} ${write.resource} ${write.subresource}`;
     const delay = (write.verb.startsWith('delete') ? -1 : 0) + (write.subresource ? 2 : 0) + (seen.has(sort) ? 2 : 0);
     seen.add(sort);

@@ -223,7 +223,7 @@ function lastExitCause(own: PodContainer): Cause {
   // itself
   const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(` ${name} failed`));
   const probe = killed && probeCause(container, path, /startup/i.test(killed.message) ? 'startup' : 'liveness', events);
-  // an older event is not enough to clear the probe, because the kubelet drops events that come too often
+  // the kubelet drops frequent events, so an event from an earlier run still counts, unless the exit code shows a crash
   const hasCrashedSince = msBetween(killed?.lastAt, startedAt) > 0 && !stopCodes.includes(exitCode);
   if (probe && !hasCrashedSince) return { ...probe, log };
   if (exitCode === 0) {
@@ -253,7 +253,7 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod, container.name);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // without an event, an exit as on SIGTERM after 10 s or more suggests that the node was stopped
+    // exit code 0 or 143 (SIGTERM) after 10 s or more suggests that the node was stopped, unless a probe caused a kill
     const seemsStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
     const wasStopped = seemsStopped || wasRestartedOnPurpose(own);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';

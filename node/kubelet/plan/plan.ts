@@ -119,7 +119,7 @@ class Planner {
     this.start(container);
   }
 
-  /** Returns true if a new image requires a restart. An init container, such as a migration, is never interrupted. */
+  /** Returns true if a new image requires a restart. Init containers other than sidecars are never interrupted. */
   isChanged(container: Container, running: ObservedContainer): boolean {
     if (this.#input.pod.spec?.initContainers?.includes(container) && !isSidecar(container)) return false;
     const hash = running.annotations[specHashAnnotation];
