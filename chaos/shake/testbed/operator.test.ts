@@ -12,6 +12,10 @@ const cases: Readonly<Record<string, [log: string[], shown: string[]]>> = {
     ['panic: nil map', 'goroutine 1 [running]:', 'main.(*R).Reconcile(0x0)', '\t/src/main.go:12 +0x1d'],
     ['panic: nil map', 'goroutine 1 [running]:'],
   ],
+  'an earlier occurrence of the error': [
+    ['10:01 forbidden', 'restarted', 'elected', 'synced', '10:02 forbidden'],
+    ['elected', 'synced', '10:02 forbidden'],
+  ],
   'a repeated error': [
     ['started', ...times(30, (i) => `10:00:${i} forbidden`)],
     ['started', '10:00:29 forbidden'],

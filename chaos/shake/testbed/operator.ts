@@ -22,12 +22,12 @@ const noise = /^(\s*$|--- kuorum shake|\s+at |\t\S+\.go:\d|\S+\.\S+\(.*\)$|\s+Fi
 /** Returns the last informative lines of a log. Lines that differ only in numbers appear once. */
 export function lastLines(log: string, count: number): string[] {
   const lines = log.split('\n').map((line) => line.slice(0, 400));
-  const bySort = new Map(
-    lines
-      .filter((line) => !noise.test(line))
-      .slice(-200)
-      .map((line) => [line.replace(/\d+/g, ''), line]),
-  );
+  const bySort = new Map<string, string>();
+  for (const line of lines.filter((each) => !noise.test(each)).slice(-200)) {
+    const sort = line.replace(/\d+/g, '');
+    bySort.delete(sort); // moves a repeated line to the end
+    bySort.set(sort, line);
+  }
   return [...bySort.values()].slice(-count);
 }
 
