@@ -73,3 +73,13 @@ void t.test('serviceRules routes the loopback address of a load balancer to pods
   t.strictSame(leads(balanced('Proxy'), {}), [own], 'without machineRange, only the cluster IP is routed');
   t.end();
 });
+
+void t.test('externalTrafficPolicy: Local masquerades connections from the node, but not from its pods', (t) => {
+  const local = service({ externalIPs: ['203.0.113.1'], externalTrafficPolicy: 'Local' });
+  const { chains } = serviceRules(local, [slice], 'IPv4', { ...view, podCidrs: ['10.244.2.0/24'] });
+  t.strictSame(chains['external/x/web/udp/53'], [
+    'ip saddr 10.244.2.0/24 goto cluster/x/web/udp/53',
+    'fib saddr type local meta mark set meta mark or 0x4000 goto cluster/x/web/udp/53',
+  ]);
+  t.end();
+});

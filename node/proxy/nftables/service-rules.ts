@@ -150,12 +150,13 @@ class PortRules {
     const local = this.#pool('local');
     if (cluster === undefined && local === undefined) return { chain: undefined, refusal: 'goto refuse' };
     const { ip } = familyKeywords[this.#family];
-    const inside = (to: string): string[] => [
+    const inside = (to: string, ...forNode: string[]): string[] => [
       ...this.#ownPods().map((cidr) => `${ip} saddr ${cidr} goto ${to}`),
-      `fib saddr type local goto ${to}`,
+      ['fib saddr type local', ...forNode, `goto ${to}`].join(' '),
     ];
+    // masquerade the node's own connections: their source may be the Service's address, which other nodes may hold too
     const rules = [
-      ...(cluster === undefined ? [] : inside(cluster)),
+      ...(cluster === undefined ? [] : inside(cluster, markForMasquerade)),
       ...(local === undefined ? [] : [`goto ${local}`]),
     ];
     const zones = [
