@@ -81,7 +81,7 @@ async function untilDrained(inFlight: () => number): Promise<void> {
 
 /**
  * Makes calls until a limit is reached, and waits for their responses.
- * Rejects with the first failure, or when the signal aborts.
+ * Rejects if a call fails (unless `onEnd` is set), if the server stops responding, or if the signal aborts.
  */
 export async function generate(call: Call, pace: Pace, limits: Limits): Promise<Generated> {
   const { durationMs, signal, onEnd } = limits;

@@ -79,7 +79,7 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
 }
 
 /**
- * Checks our permissions and the free space at each member, without writing.
+ * Checks our permissions and the free space at each member, without changing any key.
  * Returns a function that runs the workloads under a new key prefix, and then deletes their keys.
  */
 export async function prepareForeignStore(

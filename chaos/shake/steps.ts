@@ -79,7 +79,10 @@ const accountsWithRights = (setup: readonly Manifest[]): string[] =>
     (subjects ?? []).filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
   );
 
-/** Scales the operator's own Deployment to zero, because the operator runs as a local process instead. */
+/**
+ * Scales the operator's Deployment to zero, because the operator runs as a local process instead.
+ * Any Deployment whose ServiceAccount has a role binding counts as the operator's.
+ */
 function stopOwnDeployment(setup: readonly Manifest[]): void {
   const accounts = accountsWithRights(setup);
   for (const deployment of ofKind<Deployment>(setup, /^Deployment$/)) {

@@ -78,7 +78,7 @@ class LogReader {
     }
   }
 
-  /** Reads a container's log until its pod is deleted. */
+  /** Follows a container's log until its pod is deleted. With `previous`, reads the log only once. */
   async #read(id: string, podUid: string, source: Source): Promise<void> {
     const { previous } = this.#request;
     const cursor = { at: '' };

@@ -162,7 +162,7 @@ export const showObject =
     const { kind, namespace, name, at } = request;
     if (at !== '') return send(pastView({ record, knows }, request, Date.parse(at)));
     const bell = new WakeSignal();
-    /** undefined until the record or the API server has told whether the object exists */
+    /** undefined until we know whether the object exists */
     let own: ObjectView | undefined;
     let failure: Error | undefined;
     let sent = '';

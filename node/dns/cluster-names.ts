@@ -92,7 +92,7 @@ const srv = (name: string, target: string, port: number, count: number): SrvAnsw
   data: { priority: 0, weight: Math.max(1, Math.floor(100 / count)), port, target },
 });
 
-/** Keeps only the port that DNS labels such as `_http._tcp` name, and only the places that have it. */
+/** Returns the places with a port that matches DNS labels such as `_http._tcp`, without their other ports. */
 const withPort = (places: readonly Place[], [name, protocol]: readonly string[]): Place[] =>
   places.flatMap(({ host, address, ports: all }) => {
     const ports = (all ?? []).filter(

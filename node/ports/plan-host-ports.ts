@@ -32,7 +32,7 @@ export interface NodePortAddresses {
   readonly node: readonly string[];
 }
 
-/** A node with simulated pods has a loopback address, because such a node shares this machine's network. */
+/** True for loopback addresses. Nodes with simulated pods have these, because they share this machine's network. */
 export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Picks the node address to forward to: IPv6 for an IPv6-only Service, otherwise preferably IPv4. */

@@ -149,7 +149,7 @@ export interface RaftNode {
    * before the call. Concurrent calls share one round of heartbeats.
    */
   readBarrier(timeoutMs?: number): Promise<LogIndex>;
-  /** resolves when `to` is the leader. If `to` is '', the leader picks its successor. `reason` is recorded */
+  /** resolves when `to` is the leader. If `to` is '', the leader picks one. `reason` goes into the LeaderRecord */
   transferLeadership(to: NodeId, timeoutMs?: number, reason?: string): Promise<void>;
   /** sets the peers' addresses. The state machine learns them from the `data` of configuration changes */
   setPeers(peers: readonly PeerAddress[]): void;

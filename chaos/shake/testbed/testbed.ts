@@ -151,7 +151,7 @@ export class Testbed {
     return new Map(resources.map(({ resource, group, kind }) => [[resource, group].filter(Boolean).join('.'), kind]));
   }
 
-  /** Saves a recording. `deleters` maps the revision of each deletion to the name of whoever deleted the object. */
+  /** Saves a recording. `deleters` maps the revision of each deletion to the name of the client that made it. */
   async record(file: string, deleters: ReadonlyMap<number, string>): Promise<void> {
     const authors = [...deleters].map(([revision, name]) => `${revision} by ${name}\n`);
     writeFileSync(join(this.#layout.logDir, 'operator.log'), this.operator.log);

@@ -254,7 +254,8 @@ export class RecordFeed implements FeedState {
 
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
     const feed = new KindFeed(kind, this.#record, this.#pause);
-    // stay in one namespace if its list worked, or each retry would record the others' objects as created and deleted
+    // Try all namespaces again only if the last list failed. Otherwise, if the user may list but not watch them,
+    // each retry would record the objects of other namespaces as created and deleted.
     if (!this.#feeds.get(kind.id)?.isListed) this.inNamespace.delete(kind.id);
     this.#feeds.set(kind.id, feed);
     const follower: Follower<AnyObject> = {

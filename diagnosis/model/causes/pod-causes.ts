@@ -27,7 +27,7 @@ import { mountCause, podClaimCause } from './volume-causes.ts';
 
 /** Once one container of a Job's pod has exited, the others usually exit within this time. */
 const sidecarMsMax = 30_000;
-/** A failed pod counts as replaced after this time. If its replacements also fail, we report those. */
+/** A failed pod counts as replaced this long after its failure, if its ReplicaSet is healthy. */
 const replacedMsMin = 600_000;
 
 /** Rules that match the `reason: message` of a pod that the kubelet has terminated or rejected. */

@@ -46,7 +46,7 @@ const readOnlyAdvice: Advise = (suspect, line) => {
   if (mount?.readOnly) return `Write elsewhere, or remove readOnly from the mount at ${mount.mountPath}.`;
   const isSet = container.securityContext?.readOnlyRootFilesystem === true;
   const hostPath = volume?.hostPath?.path;
-  // prefer the kubelet's event, which also names the path behind a claim or a symlink. It may have expired, though
+  // prefer the kubelet's event if it has not expired: it names the host path even for a claim or a symlink
   const event = cluster
     .events(pod)
     .filter(({ reason, message }) => reason === 'HostPathNotWritable' && message.includes(' is read-only'))

@@ -63,7 +63,7 @@ export class OciCommands {
     this.#options = ['--root', stateFolder, ...cgroups];
   }
 
-  /** Returns a complete command line. `log` has the logging options. */
+  /** Returns the command line that runs the runtime with `args`. `log` holds flags such as `--log`. */
   line(log: readonly string[], ...args: string[]): string[] {
     return [this.runtime.path, ...this.#options, ...log, ...args];
   }
