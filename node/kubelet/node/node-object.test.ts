@@ -40,3 +40,8 @@ void t.test('nodeStatus shows the features of the runtime and its handlers', asy
   const input = { machine: {}, ips: [], images: [], pressures: new Set(), nowMs: 0, features: featuresOf(reported) };
   t.hasStrict(nodeStatus(input as never), reported);
 });
+
+void t.test('nodeStatusPatch replaces the address list of a node that is no longer dual-stack', async (t) => {
+  const single = status('InternalIP 10.95.0.2', 'Hostname node-1');
+  t.strictSame(nodeStatusPatch(single, dual), { status: { addresses: [...single.addresses!, { $patch: 'replace' }] } });
+});

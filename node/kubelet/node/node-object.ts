@@ -127,10 +127,13 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
 const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
+const hasUniqueTypes = ({ addresses = [] }: NodeStatus): boolean =>
+  new Set(addresses.map(({ type }) => type)).size === addresses.length;
+
 /**
- * Returns a strategic merge patch. Such a patch merges addresses by type, so if two addresses have the same type, it
- * must replace the whole list. That could remove an address that a cloud provider has just added, so the list is
- * replaced only if it differs from the one in `before`.
+ * Returns a strategic merge patch. Such a patch merges addresses by type, so it must replace the whole list if the
+ * old or the new list repeats a type. That could remove an address that a cloud provider has just added, so the list is
+ * replaced only if it has changed.
  */
 export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): object {
   // null removes an extended resource from `allocatable` once it is no longer in `capacity`
@@ -139,8 +142,7 @@ export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): ob
   // omit other components' conditions: `nodeStatus` copied them from `before`, so they may be outdated
   status.conditions &&= status.conditions.filter((condition) => !before.conditions?.includes(condition));
   const { addresses = [], ...others } = status;
-  const isSingle = new Set(addresses.map(({ type }) => type)).size === addresses.length;
-  if (isSingle) return { status };
+  if (hasUniqueTypes(wanted) && hasUniqueTypes(before)) return { status };
   if (addressTexts(wanted).join() === addressTexts(before).join()) return { status: others };
   return { status: { ...others, addresses: [...addresses, { $patch: 'replace' }] } };
 }
