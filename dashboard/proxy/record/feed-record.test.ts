@@ -80,3 +80,12 @@ void t.test('a list of CRDs after an expired watch makes the feed look for new k
   await play(t, [[], [pod('a', 9)]], [new ApiError(410, 'Expired', 'too old')], 'a', kinds);
   await eventually('discovery has run again', () => kinds.calls.length > 1);
 });
+
+void t.test('a feed that is stopped during discovery starts no watch', async (t) => {
+  const abort = new AbortController();
+  const kinds = async () => (abort.abort(), [{ ...kind, id: 'nodes' }]);
+  const ref = t.captureFn(() => Promise.reject(new ApiError(404, 'NotFound', 'no')));
+  const api = { kinds, ref, client: { request: () => Promise.reject(new Error('not served')) } };
+  await new RecordFeed(api as never, new ClusterRecord(), 'default', async () => {}).run(abort.signal);
+  t.equal(ref.calls.length, 0);
+});

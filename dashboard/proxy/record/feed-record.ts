@@ -185,8 +185,10 @@ export class RecordFeed implements FeedState {
     while (!signal.aborted) {
       // bypass the discovery cache, which lacks the kind of a new CRD or APIService
       const kinds = (await this.#api.kinds(0).catch(() => [])).filter(isFollowed);
+      if (signal.aborted) return;
       const first = kinds.filter(({ id }) => urgent.has(id));
       await Promise.all(first.map((kind) => this.#follow(kind)));
+      if (signal.aborted) return;
       const all = Promise.all(kinds.map((kind) => this.#follow(kind)));
       await Promise.race([all, sleep(slowKindMs, systemClock, signal).catch(() => {})]);
       this.#isReady ||= first.length > 0 && first.every(({ id }) => this.#running.has(id) || this.#refused.has(id));
