@@ -70,7 +70,7 @@ function failureOf(operation: unknown, error: unknown): string {
   const isMissing =
     error instanceof TypeError || (error instanceof Error && /CANNOT_ADD|UNRESOLVABLE/.test(error.name));
   const where = JSON.stringify(path);
-  // the library appends the whole document to the first line
+  // keep only the first line of fast-json-patch's message, because the rest contains the whole document
   const why = isMissing
     ? `doc is missing path: ${where}: missing value`
     : `${where}: ${messageOf(error).split('\n')[0]}`;
@@ -99,7 +99,7 @@ export function applyJsonPatch(
   let copied = 0;
   for (let operation of patch as Operation[]) {
     try {
-      // convert `copy` and `move` to `add`, because the library clones the whole document to validate them
+      // convert `copy` and `move` to `add`, because fast-json-patch clones the whole document to validate them
       if ((operation.op === 'copy' || operation.op === 'move') && typeof operation.from === 'string') {
         const from = resolveNegativeIndexes(result, operation.from, false);
         const value: unknown = jsonpatch.getValueByPointer(result, from);

@@ -12,7 +12,7 @@ const waitingBytesMax = 1024 * 1024;
 const errorBytesMax = 64 * 1024;
 /** the close code of a WebSocket that ended without a close frame */
 const brokenConnection = 1006;
-/** how long the node may take to read the input of a broken connection, or of a terminal */
+/** how long the node may take to read the remaining input after the client's connection breaks or a terminal closes */
 const afterBreakMs = 5000;
 
 interface Output {
@@ -102,7 +102,7 @@ export class ExecTranslator {
 
   #ended(): void {
     if (--this.#open > 0) return;
-    // discard further input, because the client's close frame comes after it
+    // read and discard further input, so that we receive the client's close frame
     this.#inputs.clear();
     this.#client.resume();
     const status = Buffer.concat(this.#errorChunks);

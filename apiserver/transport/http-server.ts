@@ -36,7 +36,7 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly idleTimeoutMs?: number;
   /** how long a client may leave a pending response unread; 0 for no limit */
   readonly takingTimeoutMs?: number;
-  /** the limit for the incomplete bodies of all connections */
+  /** the maximum total size of partly received request bodies, across all connections */
   readonly heldBytesMax?: number;
   readonly streamsPerConnection?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect */

@@ -48,7 +48,7 @@ export class Intake {
     this.#slowReaders.start(this.#takingTimeoutMs);
   }
 
-  /** Ends watches and other long-running responses. A large list is streamed too, but it may finish. */
+  /** Ends watches and other long-running responses. It lets streamed list responses finish. */
   stop(): void {
     this.#slowReaders.stop();
     for (const stream of this.#streams) stream.end();

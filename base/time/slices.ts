@@ -9,7 +9,7 @@ export const nextTurn = (clock: Pick<Clock, 'soon'> = systemClock): Promise<void
 
 type SliceClock = Pick<Clock, 'monotonicMs' | 'soon'>;
 
-/** Many tasks get shorter slices, so that all of them together take about this long in one turn of the event loop. */
+/** The time budget of all tasks in one turn of the event loop. If many tasks share it, their slices get shorter. */
 const allSlicesMs = 40;
 let pausedTasks = 0;
 const nextSliceMs = (): number => Math.min(sliceMs, allSlicesMs / (pausedTasks + 1));

@@ -92,7 +92,7 @@ export class ServerConnection {
     this.#cancelProbe = undefined;
     this.#http2?.close();
     await (await this.#http1)?.close();
-    // behind a proxy, undici no longer knows the requests that began before a certificate renewal
+    // end the remaining requests: with a proxy, undici loses track of those that began before a certificate renewal
     for (const exchange of this.#exchanges) exchange.abandon(new Error('the client is closed'));
   }
 

@@ -85,7 +85,7 @@ export class Reservations {
     this.#isPrepared = true;
   }
 
-  /** Aborts the plugins' waits, so that `prepare` rejects with `reason`. False if it has already resolved. */
+  /** Makes `prepare` reject with `reason`. Returns false if `prepare` has already resolved. */
   cancel(reason: string): boolean {
     this.#abort.abort(new Error(reason));
     return !this.#isPrepared;

@@ -32,7 +32,8 @@ export interface Change {
   /** true if a user or an external program made the change, not one of the cluster's own components */
   readonly isIntended: boolean;
   /**
-   * the version before this change, compressed using the version after it as the dictionary; undefined if newly created
+   * the version before this change, compressed using the version after it as the dictionary; undefined for a creation
+   * or deletion
    */
   before: Packed | undefined;
   /** the changes of the same object before and after this one */

@@ -39,7 +39,7 @@ import { isMirror } from './static/static-pods.ts';
 import type { KubeletEnvironment } from './surroundings.ts';
 import { UserNamespaces } from './containers/user-namespaces.ts';
 
-/** How often to refresh files of ConfigMaps, Secrets and tokens, as in Kubernetes' kubelet. */
+/** How often to refresh ConfigMap, Secret and token volumes, as in Kubernetes' kubelet. */
 const volumeRefreshMsDefault = 60_000;
 const heartbeatMsDefault = 10_000;
 /** How long a stopping kubelet waits for the API server. It is short, to leave time for stopping the containers. */

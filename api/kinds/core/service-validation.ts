@@ -150,7 +150,6 @@ function validateTraffic(spec: ServiceSpec): FieldError[] {
   if (!needsHealthCheck(spec)) {
     const why = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
     if (port !== 0) errors.push(invalid('spec.healthCheckNodePort', port, why));
-    // if the port is 0, the server allocates one later
   } else if (port !== 0) errors.push(...portNumber('spec.healthCheckNodePort', port));
   if (spec.internalTrafficPolicy === undefined && clusterIpTypes.includes(spec.type ?? '')) {
     errors.push(required('spec.internalTrafficPolicy'));

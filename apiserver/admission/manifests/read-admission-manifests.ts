@@ -11,7 +11,7 @@ import type {
 } from '../../../api/types/admissionregistration-v1.ts';
 import { objectsIn, type ManifestObject } from '../../../api/codec/manifest-objects.ts';
 
-/** The policies and webhook configurations that one admission plugin reads from files, keyed by resource name. */
+/** The policies and webhook configurations that one admission plugin reads from files, keyed by API resource. */
 export type AdmissionManifests = ReadonlyMap<string, readonly KubeObject[]>;
 
 /** The kinds that the files of each plugin may hold, each mapped to its API resource name. */

@@ -15,7 +15,7 @@ export interface Identity {
 export interface GraphNode {
   readonly uid: string;
   identity: Identity;
-  /** undefined while the node is virtual: an owner reference points to it, but we have not seen the object */
+  /** undefined while the node is virtual: an owner reference names an object that is unseen or deleted */
   ref: ResourceRef | undefined;
   owners: readonly OwnerReference[];
   /** uids of nodes that name this one as owner */
@@ -98,7 +98,8 @@ export class OwnerGraph {
     this.#relink(node, ownerReferences, effects);
     const isLeaving = deletionTimestamp !== undefined;
     if (isLeaving && finalizers.includes(orphanFinalizer)) effects.orphan.add(uid);
-    // Examine on every change: a second delete can add the finalizer back, and a relist may skip its removal.
+    // Examine on every change: a second delete can add the finalizer back, and after a relist we may not see
+    // that it was removed in between.
     const isWaiting = isLeaving && finalizers.includes(foregroundFinalizer);
     if (isWaiting) effects.examine.add(uid);
     if (isWaiting && !node.isDeletingDependents)
@@ -163,7 +164,7 @@ export class OwnerGraph {
       const known = this.#nodes.get(uid);
       const owner = known ?? this.#insert(uid, { apiVersion, kind, name, namespace: node.identity.namespace });
       owner.dependents.add(node.uid);
-      // We have never seen this owner, so ask the server.
+      // The owner is virtual, so check whether it exists.
       if (!owner.ref && isNew) effects.examine.add(uid);
       if (isNew && owner.isDeletingDependents) effects.examine.add(node.uid);
       if (isNew || !isSameIdentity(was, reference)) this.#checkReference(owner, node, effects);

@@ -27,7 +27,9 @@ const triesMax = 200_000;
 /**
  * Chooses devices for each request, and backtracks when a later request finds none:
  *
- *     a: any GPU   b: a GPU with 80 GB      →   a takes the large one, b finds none, a takes the small one, b the large one
+ *     request a wants any GPU, request b wants a large one
+ *     first try:   a takes the large GPU, b finds none
+ *     second try:  a takes the small GPU, b takes the large one
  */
 export class DeviceSearch {
   readonly #needs: readonly Need[];
@@ -91,7 +93,7 @@ export class DeviceSearch {
     return false;
   }
 
-  /** Devices of one kind can swap places in any solution. A device that is in use is a kind of its own. */
+  /** Returns a key that is equal for interchangeable devices. A device that is in use gets a unique key. */
   #kindOf(device: OfferedDevice): string {
     const { id } = device;
     if (this.#allocated.isUsed(id) || this.#owners.get(id)?.length || this.#shares.get(id)?.length) return id;
@@ -103,7 +105,7 @@ export class DeviceSearch {
   #traitsOf(offered: OfferedDevice): string {
     const { id, device, pool } = offered;
     const wishes = this.#needs.flatMap((need) => need.wishes);
-    // the order of the devices decides whether a request for all of them fails or throws
+    // not interchangeable: with `allocationMode: All`, the device order decides whether the request fails or throws
     if (wishes.some((wish) => wish.isForAll && wish.candidates.includes(offered))) return id;
     try {
       const fits = wishes.map((wish) => wish.selects(offered) && isTolerated(device, wish.spec.tolerations));

@@ -15,7 +15,7 @@ export interface CallOutlet {
   readonly peerCommonName: string | undefined;
   /** sends one message that consists of `parts` */
   send(call: Call, parts: readonly Uint8Array[]): void;
-  /** the handler has read a message, so the client may send more */
+  /** called when the handler has read a message, so that the client may send more */
   taken(call: Call): void;
   /** discards the responses and the status that wait for flow control */
   dropUnsent(call: Call): void;
