@@ -60,3 +60,8 @@ void t.test('a syntax error names its line without quoting hosts.toml, which may
   t.notMatch(message, 'c2VjcmV0');
   t.match(message, /hosts\.toml: .* in line 3$/);
 });
+
+void t.test('missing certificate files cause an error, and no unhandled rejection', async (t) => {
+  const root = t.testdir({ 'r.test': { 'hosts.toml': 'ca = "ca.crt"\nclient = "client.pem"\n' } });
+  await t.rejects(hostsFor('r.test', [root]), { code: 'invalid', message: /ENOENT/ });
+});

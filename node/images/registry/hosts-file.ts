@@ -59,10 +59,10 @@ function baseOf(server: string, hasOwnPath: boolean): URL {
 /** Reads a server's settings. File paths in them are relative to `folder`. */
 async function settingsIn(table: Table, server: unknown, folder: string): Promise<HostSettings> {
   const read = (path: unknown): Promise<string> => readFile(resolve(folder, String(path)), 'utf8');
-  const clientCertificates = listOf(table['client']).map(async (item) => {
+  const readPair = async (item: unknown): Promise<{ cert: string; key: string }> => {
     const [cert, key] = listOf(item);
     return { cert: await read(cert), key: await read(key || cert) };
-  });
+  };
   const capabilities = listOf(table['capabilities']).map((name) => String(name).toLowerCase());
   const timeout = table['dial_timeout'];
   const headers = isObject(table['header']) ? table['header'] : {};
@@ -70,7 +70,7 @@ async function settingsIn(table: Table, server: unknown, folder: string): Promis
     base: typeof server === 'string' && server !== '' ? baseOf(server, table['override_path'] === true) : undefined,
     resolvesTags: capabilities.length === 0 || capabilities.includes('resolve'),
     ca: await Promise.all(listOf(table['ca']).map(read)),
-    clientCertificates: await Promise.all(clientCertificates),
+    clientCertificates: await Promise.all(listOf(table['client']).map(readPair)),
     skipsVerification: table['skip_verify'] === true,
     headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, listOf(value).join(', ')])),
     connectTimeoutMs: typeof timeout === 'string' ? durationMs(timeout) : undefined,
