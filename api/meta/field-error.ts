@@ -93,7 +93,7 @@ export const tooMany = (field: string, actual: number, max: number): FieldError 
 
 /**
  * Sorts map keys, as Go does.
- * An object with only string values is assumed to be a map (such as labels), because few structs have that shape.
+ * An object counts as a map (such as labels) if all its values are strings and no key is capitalized like a Go field.
  */
 function withSortedMaps(value: unknown): unknown {
   if (!isObject(value)) return value;

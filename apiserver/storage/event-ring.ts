@@ -61,7 +61,7 @@ export class EventRing {
     this.#events.push(event);
     this.#bytes += event.current.storedBytes;
     while (this.#events.length - this.#head > this.capacity || this.#bytes > this.#bytesMax)
-      this.#forgetOldest().current.pack(); // large objects leave the ring before they are `unpackedEvents` behind
+      this.#forgetOldest().current.pack(); // a large object may leave the ring before the code below packs it
     const behind = this.#events.at(-1 - unpackedEvents);
     behind?.previous?.pack();
     behind?.current.pack();

@@ -42,7 +42,7 @@ export interface Measurable {
 /** The results of one round. */
 export interface Measured {
   readonly perSecond: number;
-  /** the fixed rate at which the latency was measured. Absent for `isCold` workloads, which run at full speed */
+  /** the fixed rate at which the latency was measured. Absent if it was measured at full speed */
   readonly latencyAtPerSecond?: number | undefined;
   readonly p50Ms?: number;
   readonly p99Ms?: number;

@@ -100,7 +100,7 @@ export async function expectReady(run: Run, expected: ReadyExpectation): Promise
   /** the periods with too few ready pods, by the monotonic clock; the last one may have no end yet */
   const dips: { fromMs: number; toMs?: number; fewest: number; states: string[] }[] = [];
   const openDip = () => (dips.at(-1)?.toMs === undefined ? dips.at(-1) : undefined);
-  const first = informer.lister.list(); // lets us find the warnings about the pods' owners, even if all pods are gone
+  const first = informer.lister.list(); // kept so that `finish` knows the pods' owners even if all pods are gone
   const note = (): void => {
     const all = informer.lister.list();
     const count = all.filter(counts).length;

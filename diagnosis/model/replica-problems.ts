@@ -119,7 +119,7 @@ function waitsFor({ name }: StalledLoop, problem: Problem): boolean {
   return isWorkload && (cause.id === unknownId || cause.id.startsWith('cannot create '));
 }
 
-/** Adds a problem for each stall. It replaces the problems that wait for that component, and lists their objects. */
+/** Adds a problem for each stalled component, and merges into it the problems that the stall may have caused. */
 export function withStalls(stalls: readonly StalledLoop[], problems: readonly Problem[]): Problem[] {
   const own = stalls.map((stall) => {
     const cause = bad('is blocked', `${capitalized(stall.why)}.`, `Run \`${stall.repair}\`.`);

@@ -28,7 +28,7 @@ export interface ClusterDnsOptions {
 const noSuchName = 3;
 const aliasesMax = 8;
 const ednsBytes = 1232;
-/** More records than fit in any message, because the smallest has 16 bytes. The server cuts the answer to size. */
+/** No message can hold more records, because each has at least 16 bytes. The server truncates the answer to fit. */
 const recordsMax = Math.ceil(messageBytesMax / 16);
 
 /** dns-packet's types lack `ANY`. */

@@ -31,7 +31,7 @@ import type { UnpackRights } from './unpack-rights.ts';
 
 export interface StoredImage extends NamedImage {
   readonly sizeBytes: number;
-  /** the layers' folders (overlayfs `lowerdir`), the lowest first. None occurs twice, because overlayfs refuses that */
+  /** the layers' folders (overlayfs `lowerdir`), the lowest first, without duplicates, which overlayfs refuses */
   readonly layers: readonly string[];
   readonly config: ImageConfig;
   /** true if a container of any cluster uses the image or its name. Only `list` does this expensive check */

@@ -277,7 +277,7 @@ class Proto implements LoadedProto {
     return (this.#root ??= parse(this.#texts));
   }
 
-  /** Returns the functions for a message's codec. */
+  /** Returns a message's encoder and decoder, and generates them on first use. */
   get(fullName: string): Generated {
     let found = this.#generated.get(fullName);
     if (found === undefined) {

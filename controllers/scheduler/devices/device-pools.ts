@@ -18,9 +18,9 @@ export interface DevicePool {
   readonly id: string;
   /** `updating` while slices are missing; `invalid` if they contradict each other */
   readonly state: 'usable' | 'updating' | 'invalid';
-  /** the slices that offer devices to this node */
+  /** the slices that offer devices to this node; empty unless the pool is `usable` */
   readonly slices: readonly ResourceSlice[];
-  /** like `slices`, but for all nodes, because devices allocated on other nodes also consume the pool's counters */
+  /** the slices that offer devices to any node. Devices allocated on other nodes also consume the pool's counters */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }

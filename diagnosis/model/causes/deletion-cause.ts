@@ -11,8 +11,8 @@ import { nodeDownCause } from './pod-causes.ts';
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * A terminating pod is reported as slow if more than this time remains of its grace period.
- * A deletion that waits for a finalizer counts as stuck after this time.
+ * A terminating pod is reported as slow if its remaining grace period is longer than this.
+ * A deletion that waits for a finalizer or a namespace's content counts as stuck after this time.
  */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';

@@ -27,7 +27,7 @@ const isCounted = ({ emptyDir, configMap, secret, downwardAPI, projected }: Volu
   (emptyDir ?? configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
 const isOwnFileSystem = (volume: Volume): boolean => volume.emptyDir?.medium === 'Memory' || isExternal(volume);
 
-/** True for volumes on the node's disk that are deleted with the pod, and so count toward its disk usage. */
+/** True for an emptyDir whose medium is not Memory. Only such volumes count toward the pod's disk usage. */
 export const isLocalStorage = ({ emptyDir }: Volume): boolean => emptyDir !== undefined && emptyDir.medium !== 'Memory';
 
 /** The disk usage of pods: logs and volumes. */
