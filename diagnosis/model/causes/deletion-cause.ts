@@ -93,8 +93,11 @@ export function deletionCause(object: AnyObject, cluster: ClusterView): Cause | 
     );
   }
   if (lateMs < deletionMsMax) return undefined;
-  if (finalizers.length > 0) return finalizerCause(object, finalizers, cluster);
-  if (object.kind === 'Pod' && groupOf(object) === '') return podCause(object as Pod, lateMs, cluster);
+  const isPod = object.kind === 'Pod' && groupOf(object) === '';
+  // until its kubelet sets the grace period to 0, a pod would remain even without its finalizers
+  const nodeDown = isPod && deletionGracePeriodSeconds > 0 ? nodeDownCause(object as Pod, cluster) : undefined;
+  if (finalizers.length > 0) return nodeDown ?? finalizerCause(object, finalizers, cluster);
+  if (isPod) return podCause(object as Pod, lateMs, cluster);
   const reasons = conditionsOf(object).filter(({ status, type }) => status === 'True' && type.startsWith('Namespace'));
   const why = reasons.map(({ message }) => `${message}.`).join(' ') || `It was deleted ${ageText(lateMs)} ago.`;
   return bad(

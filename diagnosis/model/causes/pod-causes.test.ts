@@ -516,3 +516,15 @@ void t.test('selectionCause names the matchFields of a node affinity', async (t)
   const cause = selectionCause({ spec: { containers: [], affinity } }, [{ metadata: { name: 'n1' } }]);
   t.equal(cause?.why, 'It requires metadata.name In n2.');
 });
+
+void t.test('a finalizer is not blamed while a deleted pod waits for a node that is down', async (t) => {
+  const node = objectOf('v1/Node', 'n1', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } });
+  const subjectsWith = async (deletionGracePeriodSeconds: number): Promise<string[]> => {
+    const finalizers = ['batch.kubernetes.io/job-tracking'];
+    const metadata = { deletionTimestamp: longAgo, deletionGracePeriodSeconds, finalizers };
+    const problems = await problemsIn([node, objectOf('v1/Pod', 'web-1', { metadata, spec: { nodeName: 'n1' } })]);
+    return problems.map(({ subject }) => subject.name).toSorted();
+  };
+  t.strictSame(await subjectsWith(30), ['n1']);
+  t.strictSame(await subjectsWith(0), ['n1', 'web-1'], 'after a forced deletion, only the finalizer keeps the pod');
+});
