@@ -227,6 +227,12 @@ const otherCases: Case[] = [
     cells: ['x', 'ExternalName', '<none>', 'example.org', '<none>', '2m', '<none>'],
   },
   {
+    name: 'an Ingress with three hosts and a rule for all hosts',
+    of: ['networking.k8s.io', 'v1', 'ingresses'],
+    object: { metadata: meta, spec: { rules: [{ host: 'a' }, { host: 'b' }, { host: 'c' }, {}] } },
+    cells: ['x', '<none>', 'a,b,c + 1 more...', '', '80', '2m'],
+  },
+  {
     name: 'more than three endpoints',
     of: ['', 'v1', 'endpoints'],
     object: {

@@ -125,10 +125,13 @@ function validateIngressStatusUpdate(ingress: Ingress, old: Ingress): FieldError
 const hostsShownMax = 3;
 
 function hosts(ingress: Ingress): string {
-  const named = (ingress.spec?.rules ?? []).map((rule) => rule.host ?? '').filter((host) => host !== '');
-  if (named.length === 0) return '*';
-  const shown = named.slice(0, hostsShownMax).join(',');
-  return named.length > hostsShownMax ? `${shown} + ${named.length - hostsShownMax} more...` : shown;
+  const rules = ingress.spec?.rules ?? [];
+  const shown: string[] = [];
+  for (const { host } of rules) {
+    if (shown.length === hostsShownMax) return `${shown.join(',')} + ${rules.length - hostsShownMax} more...`;
+    if (host) shown.push(host);
+  }
+  return shown.join(',') || '*';
 }
 
 export const ingress = kind<Ingress>({
