@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { retryOnConflict } from '../../../client/conflicts.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
@@ -18,7 +19,10 @@ export function cloudNodeController(
     name: 'cloud_nodes',
     for: nodes,
     only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
-    when: (node, before) => before === undefined || needsMetadata(node),
+    when: (node, before) =>
+      before === undefined ||
+      needsMetadata(node) ||
+      !isDeepStrictEqual(node.status?.addresses, before.status?.addresses),
     async reconcile(node, name) {
       const metadata = await instances.metadata(node);
       if (metadata === undefined) {

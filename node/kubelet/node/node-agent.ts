@@ -8,6 +8,7 @@ import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import {
+  addressTexts,
   cidrsOf,
   isExtended,
   nodeAnnotations,
@@ -58,7 +59,7 @@ const comparableStatus = (status: NodeStatus | undefined): string =>
     // ignore extended resources in the capacity, because administrators set them
     resourceTexts(status?.capacity).filter((text) => !isExtended(text)),
     resourceTexts(status?.allocatable),
-    status?.addresses,
+    addressTexts(status ?? {}),
     status?.daemonEndpoints,
     status?.nodeInfo,
     status?.images ?? [],
@@ -205,6 +206,8 @@ export class NodeAgent {
     }
     observed(this.#node);
     const status = nodeStatus(input, this.#node.status);
+    // after our first report, a cloud provider may replace our addresses
+    if (input.waitsForCloud && this.#reportedMs > -Infinity) status.addresses = this.#node.status?.addresses;
     const isStale = clock.monotonicMs() - this.#reportedMs >= statusReportMs;
     if (!isStale && comparableStatus(status) === comparableStatus(this.#node.status)) return;
     this.#node = await client

@@ -124,7 +124,7 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
   };
 }
 
-const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
+export const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 const hasUniqueTypes = ({ addresses = [] }: NodeStatus): boolean =>
@@ -142,8 +142,8 @@ export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): ob
   // omit other components' conditions: `nodeStatus` copied them from `before`, so they may be outdated
   status.conditions &&= status.conditions.filter((condition) => !before.conditions?.includes(condition));
   const { addresses = [], ...others } = status;
-  if (hasUniqueTypes(wanted) && hasUniqueTypes(before)) return { status };
   if (addressTexts(wanted).join() === addressTexts(before).join()) return { status: others };
+  if (hasUniqueTypes(wanted) && hasUniqueTypes(before)) return { status };
   return { status: { ...others, addresses: [...addresses, { $patch: 'replace' }] } };
 }
 

@@ -1,0 +1,40 @@
+import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { nodes } from '../../../client/resources.ts';
+import { startTestServer, testLog } from '../../../testing/api-server.ts';
+import { NodeAgent } from './node-agent.ts';
+
+const internal = (address: string) => ({ type: 'InternalIP', address });
+const external = { type: 'ExternalIP', address: '192.0.2.1' };
+const ips = ['10.95.0.2', 'fd00::2'];
+const cases = [
+  { name: 'added', waitsForCloud: false, given: [external, ...ips.map(internal)] },
+  { name: 'replaced', waitsForCloud: true, given: [internal('10.1.0.7'), internal('10.2.0.7')] },
+];
+
+void t.test("a cloud provider's addresses stay, and cause no status updates", async (t) => {
+  const server = await startTestServer();
+  t.teardown(server.stop);
+  const client = await server.kubeClient();
+  for (const { name, waitsForCloud, given } of cases) {
+    const versions = { machineId: '', bootId: '', kernelVersion: '', osImage: '' };
+    const machine = { ...versions, operatingSystem: 'linux', architecture: 'amd64' };
+    const input = { name, waitsForCloud, ips, machine, runtimeVersion: '', images: [], pressures: new Set(), nowMs: 0 };
+    const periods = { statusUpdateMs: 10_000, leaseMs: 10_000 };
+    const agent = new NodeAgent({
+      ...periods,
+      client,
+      clock: systemClock,
+      log: testLog,
+      input: () => input as never,
+      observed() {},
+    });
+    await agent.updateStatus();
+    const addresses = [...given, { type: 'Hostname', address: name }];
+    const patched = await client.resource(nodes).patch(name, 'merge', { status: { addresses } }, '', 'status');
+    await client.resource(nodes).list(); // a list waits until the server's cache is current
+    input.nowMs += 10_000;
+    await agent.updateStatus();
+    t.strictSame(await client.resource(nodes).get(name), patched, name);
+  }
+});
