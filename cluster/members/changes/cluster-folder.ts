@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -16,7 +16,7 @@ import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
 import type { ClusterFolder } from '../../state/project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
-import { isProjectUnreachable, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
+import { isProjectUnreachable, noteOrigin, originOf, originalOf, projectOrigin } from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
 import { refuseRoot } from '../../state/folders/cluster-owner.ts';
@@ -50,7 +50,7 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     if (runningComponents(layout).length > 0) {
       throw new UserError(
         `this project is a copy of ${dirname(original)}, whose cluster is running. To copy that cluster, stop it with ` +
-          `\`kuorum down --data-dir ${shellQuote(original)}\`. To begin with an empty one, run \`kuorum reset\` here`,
+          `\`kuorum down --data-dir ${shellQuote(from)}\`. To begin with an empty one, run \`kuorum reset\` here`,
       );
     }
     const to = freeDataDir(folder);
@@ -63,7 +63,7 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
       names.map((name) => join(from, name)),
       to,
     );
-    noteOrigin(to, { ...originOf(from), links: realpathSync(folder) });
+    noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
     linkTo(to, folder);
     say(`This project is a copy of ${dirname(original)}; it now has its own copy of the cluster`);
@@ -102,7 +102,7 @@ export async function withClusterFolder<T>(
     try {
       if (isLinked) {
         linkTo(dataDir, folder);
-        noteOrigin(dataDir, { links: realpathSync(folder) });
+        noteOrigin(dataDir, projectOrigin(folder));
         // the project folder is gone or inaccessible, but the cluster is still in use, so forget that folder
       } else if (isProjectUnreachable(dataDir)) noteOrigin(dataDir, { links: undefined });
       return await work(dataDir);

@@ -147,7 +147,7 @@ export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): str
   }
   const original = originalOf(folder);
   const dataDir = resolveDataDir(folder);
-  if (dataDir !== folder && hasLostProject(dataDir))
+  if (original === undefined && dataDir !== folder && hasLostProject(dataDir))
     warn(
       'this project has moved. Run `kuorum up` in it: until then, its cluster uses the old paths and counts as gone',
     );

@@ -1,9 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-values.ts';
+import { tableFileOf } from '../config/machine-table.ts';
 import { linkedFolders, resolveDataDir } from '../folders/linked-folder.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
@@ -14,6 +15,8 @@ import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 export interface Origin {
   /** the path of the project's `.kuorum` folder, if that folder only links to data in the user's state folder */
   readonly links?: string | undefined;
+  /** identifies the folder `links` after a rename; older releases did not record it */
+  readonly linksId?: { readonly device: string; readonly inode: string };
   /** the configuration file of the last `up`, relative to `links`, or to the data folder if `links` is unset */
   readonly file?: string | undefined;
   /** the settings that `file` contained at the last `up` */
@@ -38,6 +41,14 @@ export function noteOrigin(dataDir: string, change: Origin): void {
   if (text !== JSON.stringify(before, null, 2)) writeWholeSync(fileIn(dataDir), `${text}\n`);
 }
 
+function idOf(folder: string): NonNullable<Origin['linksId']> {
+  const { dev, ino } = statSync(folder, { bigint: true });
+  return { device: String(dev), inode: String(ino) };
+}
+
+/** Returns the fields that make `folder` the `.kuorum` of a cluster's project. */
+export const projectOrigin = (folder: string): Origin => ({ links: realpathSync(folder), linksId: idOf(folder) });
+
 /** True if the cluster's project was deleted, or was moved and `kuorum up` has not run in the new place. */
 export function hasLostProject(dataDir: string): boolean {
   const { links } = originOf(dataDir);
@@ -55,10 +66,20 @@ export function isProjectUnreachable(dataDir: string): boolean {
   }
 }
 
-/** If `folder` is a copy of another `.kuorum` and so links to the same data, returns the path of the original. */
+/** True if `folder` may be the cluster's own `.kuorum` in a new place. Within a file system, a move keeps the inode. */
+function mayHaveMovedTo(folder: string, dataDir: string): boolean {
+  if (!hasLostProject(dataDir)) return false;
+  const { linksId } = originOf(dataDir);
+  // a cluster of several machines cannot be copied, so it must follow a project that was moved with `cp` and `rm`
+  if (linksId === undefined || existsSync(tableFileOf(dataDir))) return true;
+  const { device, inode } = idOf(folder);
+  return device !== linksId.device || inode === linksId.inode;
+}
+
+/** If `folder` is a copy of another `.kuorum` and so links to the same data, returns the original's last known path. */
 export function originalOf(folder: string): string | undefined {
   const dataDir = resolveDataDir(folder);
   if (dataDir === folder) return undefined;
   const { links } = originOf(dataDir);
-  return links === undefined || hasLostProject(dataDir) || isSameFile(links, folder) ? undefined : links;
+  return links === undefined || mayHaveMovedTo(folder, dataDir) || isSameFile(links, folder) ? undefined : links;
 }
