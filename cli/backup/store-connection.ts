@@ -9,7 +9,7 @@ import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
-import { readPkiFile, refuseWorker } from '../../cluster/cluster.ts';
+import { readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
@@ -55,6 +55,7 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
 function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAddress['user']): StoreAddress {
   requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
   refuseWorker(layout);
+  refuseOtherCluster(layout);
   const pki = (name: string): string => readPkiFile(layout.pkiDir, name);
   const tls = {
     ca: given.ca ?? pki('etcd-ca.crt'),

@@ -8,3 +8,9 @@ export const withCluster = (command: Command, fileFlag = '-f, --file'): Command 
   command
     .option('--data-dir <dir>', dataDirText)
     .option(`${fileFlag} <cluster.yaml>`, "the cluster's configuration file (default: the project's cluster.yaml)");
+
+/** Adds `--kubeconfig` and `--context`, so that the command also works with clusters other than Kuorum. */
+export const withKubeAccess = (command: Command): Command =>
+  command
+    .option('--kubeconfig <file>', 'a kubeconfig, for any Kubernetes cluster')
+    .option('--context <name>', 'a context of the kubeconfig');

@@ -1,24 +1,34 @@
-import { join } from 'node:path';
-import type { Command } from 'commander';
+import { dirname, join } from 'node:path';
 import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError } from '../../base/user-error.ts';
 import { KubeconfigError } from '../../client/kubeconfig.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
-import { dataDirOf, isClusterKubeconfig } from '../../cluster/files.ts';
-import type { ClusterPlace } from '../../cluster/files.ts';
+import { dataDirOf, findState, isClusterKubeconfig, resolveDataDir } from '../../cluster/files.ts';
+import type { ClusterPlace, Layout } from '../../cluster/files.ts';
+import { refuseOtherCluster } from '../../cluster/cluster.ts';
 
 export interface KubeAccess extends ClusterPlace {
   readonly kubeconfig?: string;
   readonly context?: string;
 }
 
-/** Adds `--kubeconfig` and `--context`, so that the command also works with clusters other than Kuorum. */
-export const withKubeAccess = (command: Command): Command =>
-  command
-    .option('--kubeconfig <file>', 'a kubeconfig, for any Kubernetes cluster')
-    .option('--context <name>', 'a context of the kubeconfig');
+function layoutOfKubeconfig(path: string): Layout | undefined {
+  try {
+    return isClusterKubeconfig(path) ? findState(resolveDataDir(dirname(path))) : undefined;
+  } catch {
+    return undefined; // a kubeconfig also works if the cluster's other files are unreadable
+  }
+}
+
+/** Like `loadUsersCluster`, but throws if a cluster's own kubeconfig would reach another cluster, such as its copy. */
+export function loadChosenCluster(paths: readonly string[], context?: string): UsersCluster {
+  const cluster = loadUsersCluster(paths, context);
+  const layout = paths.length === 1 ? layoutOfKubeconfig(paths[0]!) : undefined;
+  if (layout !== undefined && layout.balancerUrl === cluster.config.servers[0]) refuseOtherCluster(layout);
+  return cluster;
+}
 
 /**
  * Returns the cluster that a command targets: the one named by `--kubeconfig`, `--data-dir` or `--file`, or else the
@@ -31,7 +41,7 @@ export function clusterOf(access: KubeAccess): UsersCluster {
   const own = isNamed || (kubeconfig ?? context) === undefined ? join(dataDirOf(access), 'kubeconfig') : undefined;
   const paths = chosenKubeconfigs(kubeconfig ?? (isNamed ? own : undefined), own);
   try {
-    return loadUsersCluster(paths, context);
+    return loadChosenCluster(paths, context);
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error;
     const isOwn = context === undefined && paths.length === 1 && isClusterKubeconfig(paths[0]!);

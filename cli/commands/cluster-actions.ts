@@ -28,6 +28,7 @@ import {
   withClusterLock,
   writeKubeconfig,
   isSingleProcess,
+  refuseOtherCluster,
   refuseSingleProcess,
   singleProcessText,
 } from '../../cluster/cluster.ts';
@@ -100,6 +101,7 @@ export async function stop(dataDir: string, target: string): Promise<void> {
 export async function start(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
+  refuseOtherCluster(cluster.layout);
   for (const line of keptVariablesLines(keptExportVariables(cluster.layout))) print(line);
   const before = healingsOf(cluster.layout)[component]?.at;
   try {

@@ -1,12 +1,11 @@
 import type { Command } from 'commander';
 import type * as ClusterActions from './cluster-actions.ts';
-import { withKubeAccess } from '../choice/kube-access.ts';
 import type { TopFlags } from '../top/top.ts';
 import type { KubeconfigOptions } from './cluster-actions.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { dataDirOf } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
-import { withCluster } from '../choice/data-dir.ts';
+import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { DoctorOptions } from '../doctor/doctor.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import { registerLogs } from './logs-command.ts';

@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { withCluster } from '../choice/data-dir.ts';
-import { withKubeAccess } from '../choice/kube-access.ts';
+import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { DashboardFlags } from './dashboard.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type { WhyFlags } from './why.ts';

@@ -7,6 +7,7 @@ import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import type { Dashboard } from '../../dashboard/proxy/dashboard.ts';
+import { loadChosenCluster } from '../choice/kube-access.ts';
 import { folderCluster } from '../choice/folder-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
@@ -65,7 +66,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const paths = isNamed
     ? chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, {})
     : chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, process.env, flags.context);
-  const { config, context, namespace } = loadUsersCluster(paths, flags.context);
+  const { config, context, namespace } = loadChosenCluster(paths, flags.context);
   // the kubeconfig may point to a different cluster than the one that belongs to the project folder
   const isOwn = own !== undefined && config.servers[0] === own.balancerUrl && !isSingleProcess(own);
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;

@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { withCluster } from '../choice/data-dir.ts';
-import { withKubeAccess } from '../choice/kube-access.ts';
+import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { PodLogsFlags } from '../logs/pod-logs.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 

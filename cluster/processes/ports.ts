@@ -1,4 +1,5 @@
 import { createServer } from 'node:net';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../state/layout/layout.ts';
@@ -6,7 +7,7 @@ import { linkName } from '../state/config/machine-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { portOwner } from './port-owner.ts';
 import type { PortOwner } from './port-owner.ts';
-import { stateOf } from './processes.ts';
+import { runningComponents, stateOf } from './processes.ts';
 
 /** Tries to listen. Resolves with the error's code, or undefined if the port is free. */
 export function listenError(port: number, host = '127.0.0.1'): Promise<string | undefined> {
@@ -68,6 +69,28 @@ export function portAdvice(layout: Layout, taken: readonly TakenPort[], hasData:
   return hasData
     ? `This cluster already has data, so its ports (${port} to ${last}) cannot change: s${stop}`
     : `Choose another port (\`--port 0\` finds free ones), or s${stop}`;
+}
+
+/**
+ * If this cluster is stopped and another one listens on its ports, returns the other's folder. A copy has the same
+ * ports and keys, so clients would mistake it for this cluster.
+ */
+export function otherClusterOnPorts(layout: Layout): string | undefined {
+  if (runningComponents(layout).length > 0) return undefined;
+  for (const port of [layout.config.port, ...layout.replicas.map(({ apiPort }) => apiPort)]) {
+    const cluster = portOwner(port)?.cluster;
+    if (cluster !== undefined && !isSameFile(cluster, layout.dataDir)) return cluster;
+  }
+  return undefined;
+}
+
+export function refuseOtherCluster(layout: Layout): void {
+  const other = otherClusterOnPorts(layout);
+  if (other === undefined) return;
+  throw new UserError(
+    `the cluster in ${layout.dataDir} is stopped, and another cluster uses its ports. ` +
+      `Stop that one with \`kuorum down --data-dir ${shellQuote(other)}\`, then start this one with \`kuorum up\``,
+  );
 }
 
 /** Throws if another program uses a port that one of our components needs in order to start. */

@@ -118,6 +118,13 @@ void t.test('commands in a copy of the project never change the original’s clu
   t.equal(readFileSync(at('copy', '.kuorum', 'node-volumes', 'kept'), 'utf8'), 'rows');
 });
 
+const onLinux = { skip: process.platform !== 'linux' && 'needs /proc' };
+void t.test('commands for a stopped cluster do not reach its running copy', onLinux, async (t) => {
+  t.hasStrict(JSON.parse(await runIn('shop', 'status -o json')), { leaders: null });
+  for (const line of ['snapshot save s.db', 'why', 'start node-1'])
+    t.match((await tryIn('shop', line)).stderr, /another cluster uses its ports.*copy-/, line);
+});
+
 void t.test('deleting a project stops its cluster; prune keeps that of a moved, restarted project', async (t) => {
   rmSync(at('copy'), { recursive: true });
   renameSync(at('shop'), at('moved'));

@@ -30,6 +30,7 @@ import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
+import { otherClusterOnPorts } from '../../processes/ports.ts';
 import { stateOf, stopReasonOf } from '../../processes/processes.ts';
 import type { RunState } from '../../processes/processes.ts';
 
@@ -280,6 +281,7 @@ async function askApi(client: KubeClient, layout: Layout): Promise<ApiView> {
 
 /** Returns the Nodes and the holders of the controllers' Leases, or undefined if no API server answers in time. */
 export async function apiView(layout: Layout): Promise<ApiView | undefined> {
+  if (otherClusterOnPorts(layout) !== undefined) return undefined;
   let client: KubeClient | undefined;
   try {
     client = adminClient(layout, [layout.balancerUrl], 'kuorum-status'); // throws if a certificate is missing
