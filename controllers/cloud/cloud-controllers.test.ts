@@ -128,6 +128,9 @@ void t.test('nodes get their machines’ metadata, and are deleted when the mach
   store.patch(nodes, '', 'node-1', { status: condition('True') }, '');
   await eventually('the taint is removed when the node is ready', () => taints().join() === 'own');
 
+  store.patch(nodes, '', 'node-1', { status: { addresses: created.status?.addresses } }, '');
+  await eventually('addresses that a kubelet has overwritten return', () => node().status?.addresses?.length === 2);
+
   machines.delete('node-1');
   store.patch(nodes, '', 'node-1', { status: condition('Unknown') }, '');
   await eventually('the Node is deleted when its machine is gone', () => store.list(nodes, '').length === 0);

@@ -19,7 +19,17 @@ void t.test("a cloud provider's addresses stay, and cause no status updates", as
   for (const { name, waitsForCloud, given } of cases) {
     const versions = { machineId: '', bootId: '', kernelVersion: '', osImage: '' };
     const machine = { ...versions, operatingSystem: 'linux', architecture: 'amd64' };
-    const input = { name, waitsForCloud, ips, machine, runtimeVersion: '', images: [], pressures: new Set(), nowMs: 0 };
+    const input = {
+      name,
+      waitsForCloud,
+      ips,
+      machine,
+      runtimeVersion: '',
+      port: 10_250,
+      images: [],
+      pressures: new Set(),
+      nowMs: 0,
+    };
     const periods = { statusUpdateMs: 10_000, leaseMs: 10_000 };
     const agent = new NodeAgent({
       ...periods,
