@@ -52,7 +52,7 @@ export function hasPath(set: FieldSet, path: readonly PathElement[]): boolean {
   return path.length > 0 && isMember(node);
 }
 
-/** `setOf(['f:spec'], ['f:metadata', 'f:labels'])` */
+/** Creates a set from paths: `setOf(['f:spec'], ['f:metadata', 'f:labels'])` */
 export function setOf(...paths: readonly (readonly PathElement[])[]): FieldSet {
   let set: FieldSet = emptySet;
   for (const path of paths) {

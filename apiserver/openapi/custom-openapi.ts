@@ -60,7 +60,7 @@ function convert(schema: SchemaProps, dialect: Dialect, ref: Ref): Schema {
   if (items !== undefined) made['items'] = convert(items, dialect, ref);
   const additional = additionalOf(own);
   if (additional !== undefined) made['additionalProperties'] = convert(additional, dialect, ref);
-  // kube-openapi's parsers accept only a schema here, not a boolean
+  // in v2, kube-openapi's parsers accept only a schema as `additionalProperties`, not a boolean
   else if (own.additionalProperties === true && dialect === 'v2') made['additionalProperties'] = {};
   else if (own.additionalProperties === false && dialect === 'v2') delete made['additionalProperties'];
   const hasHead = own[embedded] && !(dialect === 'v2' && own[preserve]);

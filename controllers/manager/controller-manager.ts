@@ -199,7 +199,8 @@ export async function runControllers(options: ControllersOptions, signal: AbortS
   const informers = new InformerFactory(newClient(), { log, clock, random });
   const recorders: EventRecorder[] = [];
   const context = (name: string): ControllerContext => ({
-    client: newClient(), // one each, so that a slow sync from before a restore delays no other controller
+    // each controller has its own client, so that its `pinSeenVersion` cannot block the others' writes after a restore
+    client: newClient(),
     informers,
     settings: { ...defaultSettings, ...options.settings },
     clock,

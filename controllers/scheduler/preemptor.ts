@@ -28,7 +28,7 @@ export interface PreemptorOptions {
   readonly recorderOf: (pod: Pod) => EventRecorder;
   readonly nominations: Nominations;
   readonly budgets: Lister<PodDisruptionBudget>;
-  /** returns a victim to the queue if it still waits to be bound, for example for its volumes; false otherwise */
+  /** requeues a victim that is not bound yet, such as one that waits for its volumes; returns true if it did */
   readonly requeue: (victim: Pod) => boolean;
   readonly clock: Clock;
   readonly log: Log;

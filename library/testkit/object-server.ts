@@ -47,7 +47,7 @@ export class ObjectServer implements ObjectCalls {
   async answer({ call, args }: ObjectRequest): Promise<unknown> {
     const perform = this[call] as (...args: unknown[]) => Promise<unknown>;
     const result = await perform.apply(this, [...args]);
-    // tests get every integer as a number, never as a marked string
+    // integers above 2^53 are strings in memory (see large-integer.ts); tests get them as numbers
     return result === undefined ? undefined : JSON.parse(exactJson(result));
   }
 

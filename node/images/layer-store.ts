@@ -120,7 +120,7 @@ export class LayerStore {
     const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
     if (state === 'missing' || (state === 'empty' && hadFiles)) return files;
     if (await this.#isChanged(diffId, facts)) return files;
-    // `stackOf` still accepts such a layer, because containers that run as root work on it
+    // unpack again to restore the owners. Until then `stackOf` accepts the layer, because root containers can use it
     if (facts.hasLostOwners === true && this.#rules.keepsOwnership) return files;
     return undeclared === undefined ? undeclaredFileOf(files) : undefined;
   }

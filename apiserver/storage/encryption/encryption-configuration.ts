@@ -155,7 +155,7 @@ function providerOf(provider: GivenProvider): Provider {
   };
 }
 
-/** Transformers, keyed by the resources that they apply to: `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*`. */
+/** Transformers, keyed by the resources that they apply to: `secrets.`, `deployments.apps`, `*.apps`, `*.`, `*.*`. */
 export type Transformers = ReadonlyMap<string, ValueTransformer>;
 
 const keyOf = ({ group, resource }: { group: string; resource: string }): string => `${resource}.${group}`;

@@ -33,8 +33,9 @@ export interface JobView extends JobFacts {
   /** the number of successes, including those that the Job's status has not counted yet */
   readonly succeeded: number;
   readonly failed: number;
-  /** `status.completedIndexes` of an Indexed Job; `succeededIndexes` below adds successes not yet in the status */
+  /** `status.completedIndexes` of an Indexed Job */
   readonly countedIndexes: IndexSet;
+  /** `countedIndexes` plus the successes that are not in the status yet */
   readonly succeededIndexes: IndexSet;
   /** undefined unless the Job has a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;

@@ -17,7 +17,7 @@ export interface WithMetadata {
  */
 export interface ClusterView {
   readonly nowMs: number;
-  /** False if the objects of this kind could not be read, so that an object may exist although `get` misses it. */
+  /** False if the objects of this kind could not be read. An object may then exist even if `get` finds none. */
   knows(kind: string, namespace: string): boolean;
   links(kind: string, namespace: string): readonly ObjectLink[];
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type

@@ -156,7 +156,7 @@ export async function* readLog(source: LogSource, options: LogOptions): AsyncGen
 }
 
 /**
- * True if `path` no longer refers to the open file. False while `path` is missing, because the runtime then still
+ * True if `path` now refers to a different file. False while `path` is missing, because the runtime then still
  * writes into the old file.
  */
 const isReplaced = async (path: string, file: LogFile): Promise<boolean> => {

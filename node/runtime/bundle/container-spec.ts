@@ -46,7 +46,7 @@ export interface ContainerSpecInput {
   /** false: containers have the machine's hostname */
   readonly ownsHostname: boolean;
   readonly rootPath: string;
-  /** undefined: containers have no cgroups here */
+  /** undefined if containers get no cgroups on this machine */
   readonly cgroupsPath: string | undefined;
   /** containers see their own cgroup as the root; needs cgroup v2 */
   readonly hidesCgroups: boolean;

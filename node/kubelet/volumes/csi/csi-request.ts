@@ -8,7 +8,7 @@ import type { VolumeCapability } from './csi-proto.ts';
 
 /** A volume that a pod needs from a CSI driver: a PersistentVolume or an inline volume. */
 export interface WantedVolume {
-  /** the name of the PersistentVolume or of the inline volume. The volume's folder in the pod's folder has this name */
+  /** the name of the PersistentVolume or inline volume; also used as the name of the volume's folder */
   readonly name: string;
   readonly source: CSIPersistentVolumeSource;
   /** undefined for an inline volume */
