@@ -65,7 +65,7 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
   const pull = cluster.events(pod).findLast(({ message }) => message.startsWith(`Failed to pull image "${image}"`));
   const why = pull?.message ?? status;
   // remove the image's URL and name, so that a word in them, such as `timeout`, cannot match a rule
-  const said = `${status} ${why}`.replaceAll(image, '').replaceAll(/\/v2\/\S+/g, '');
+  const said = `${status} ${why}`.replaceAll(image, '').replaceAll(/\/v2\/\S+|\S*\/(manifests|blobs)\/\S+/g, '');
   const cause =
     causeByRules(pullRules, 'cannot start: ', said) ??
     bad('cannot start: its image cannot be pulled', why, guess(`Check the name of the image. ${loadAdvice}`));

@@ -90,6 +90,12 @@ const cases: readonly Case[] = [
     what: 'cannot start: its image is not on the node, and its registry does not answer',
   },
   {
+    name: 'a missing tag of an image whose name sounds like an error',
+    container: { image: 'shop.test/certificates:1' },
+    state: waiting('ErrImagePull', 'shop.test/certificates/manifests/1: status 404: manifest unknown'),
+    what: 'cannot start: its image does not exist',
+  },
+  {
     name: 'a missing ConfigMap',
     container: { envFrom: [{ secretRef: { name: 'other' } }, { configMapRef: { name: 'settings' } }] },
     state: waiting('CreateContainerConfigError', 'configmap "settings" not found'),
