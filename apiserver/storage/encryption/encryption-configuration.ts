@@ -86,8 +86,9 @@ function overlapErrors(names: readonly string[], at: string): FieldError[] {
 
 /** Decodes base64 as strictly as Go: padding is required, and only line breaks are ignored. Undefined if invalid. */
 function secretBytes(text: string): Uint8Array | undefined {
-  const bytes = Buffer.from(text, 'base64');
-  return bytes.toString('base64') === text.replace(/[\r\n]/g, '') ? bytes : undefined;
+  const joined = text.replace(/[\r\n]/g, '');
+  const isValid = joined.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(joined);
+  return isValid ? Buffer.from(joined, 'base64') : undefined;
 }
 
 function keyErrors({ name = '', secret = '' }, at: string, sizes: readonly number[]): FieldError[] {

@@ -26,6 +26,7 @@ void t.test('values are encrypted and decrypted', (t) => {
     ['aesgcm', key(32, 1)],
     ['aescbc', key(24, 1)],
     ['aescbc', `${key(32, 1)}\r\n`],
+    ['aescbc', `${'x'.repeat(43)}=`], // the unused last bits are not zero
     ['secretbox', key(32, 1)],
   ] as const) {
     const read = readEncryptionConfiguration(configuration([['secrets'], { [kind]: keys(['k1', secret]) }, identity]));
