@@ -168,7 +168,7 @@ const afterBeatMs = 5;
 export const nextWakeUpMs = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;
 
-/** Like `sleep`, but also resolves when the wall clock is advanced. For work that checks deadlines periodically. */
+/** Resolves after `delayMs`, or earlier if the wall clock is advanced or a signal aborts. It never rejects. */
 export async function sleepOrAdvance(delayMs: number, clock: Clock, ...signals: AbortSignal[]): Promise<void> {
   const { controller: woken, unlink } = linkedAbort(signals);
   const forget = clock.onAdvance?.(() => woken.abort());

@@ -31,7 +31,7 @@ function writerTo(name: string): LineWriter {
   return writer;
 }
 
-/** Names the file that stderr is redirected to, so that this thread's log continues there if the file is deleted. */
+/** Sets the path of the file that stderr is redirected to, so that this thread can recreate it if it is deleted. */
 export function setStderrPath(path: string): void {
   writerTo('stderr').path = path;
 }

@@ -123,7 +123,7 @@ export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): I
   return { seconds, nanos: Number((fraction?.[1] ?? '').slice(0, 9).padEnd(9, '0')) };
 }
 
-/** Milliseconds since 1970; NaN unless `text` is RFC 3339. `Date.parse` also accepts February 30 and other formats. */
+/** Milliseconds since 1970; NaN unless `text` is RFC 3339. Stricter than `Date.parse`, which accepts February 30. */
 export function timeMsOf(text: string): number {
   try {
     const { seconds, nanos } = parseTime(text);

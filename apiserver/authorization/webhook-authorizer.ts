@@ -19,7 +19,7 @@ export interface AuthorizationWebhookSettings {
   readonly authorizedTtlMs: number;
   readonly unauthorizedTtlMs: number;
   readonly timeoutMs: number;
-  /** the decision while the webhook is unreachable */
+  /** the decision if the call fails, or if a match condition cannot be evaluated */
   readonly failurePolicy: 'NoOpinion' | 'Deny';
   /** the webhook is called only if all of these are true */
   readonly conditions?: CelConditions;
@@ -28,7 +28,7 @@ export interface AuthorizationWebhookSettings {
 const cachedDecisionsMax = 8_192;
 /** to save memory, a decision is not cached if the JSON of its SubjectAccessReview spec is longer than this */
 const cachedCharactersMax = 10_000;
-/** v1beta1 has the same status */
+/** all responses are decoded as v1, because v1beta1 has the same `status` fields */
 const reviewKind = { group: 'authorization.k8s.io', version: 'v1', kind: 'SubjectAccessReview' };
 const noOpinion: Decision = { allowed: false, reason: '' };
 

@@ -104,7 +104,7 @@ export function rewriteLinks(html: string, rewrite: (url: string) => string): st
   return out + html.slice(done);
 }
 
-/** Rewrites the links of a page. Oversized and incomplete pages pass unchanged. Malformed content never throws. */
+/** Rewrites the links of a page. A page passes unchanged if it is too large or cannot be unzipped. */
 export async function* rewritePage(
   body: AsyncIterable<Uint8Array>,
   isZipped: boolean,

@@ -122,7 +122,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The maximum number of objects that the workloads create in `phases` phases each, without cold-start workloads. */
+/** The most objects that a run creates if each workload has `phases` phases. Cold-start workloads do not count. */
 export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
   configmaps: phases * phaseCreatesMax + listed + 1,
   pods: phases * phasePodsMax,

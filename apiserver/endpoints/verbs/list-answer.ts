@@ -37,7 +37,7 @@ async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
   return found;
 }
 
-/** Returns a function that encodes a list item as JSON. Items of built-in resources omit the field `kind`. */
+/** Returns a function that encodes a list item as JSON. Items of built-in resources omit `kind` and `apiVersion`. */
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
   (item: CachedObject): string => {

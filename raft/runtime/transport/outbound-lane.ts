@@ -150,7 +150,7 @@ export class OutboundLane {
     }
     this.#reconnectLater(text, refused ? backoffRefusedMs : this.#backoffMs);
     this.#backoffMs = Math.min(this.#backoffMs * 2, backoffMaxMs);
-    // try once more before we report the peer as gone
+    // report the peer as gone only if this was a failed attempt to replace a broken stream
     if (!this.#inDoubt || (wasUp && !refused)) return;
     this.#cancelVerdict();
     this.#options.onClosed();
