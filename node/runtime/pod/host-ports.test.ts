@@ -1,9 +1,10 @@
-import { createSocket } from 'node:dgram';
+import { createSocket, Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { mock } from 'node:test';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 import { freePort } from '../../../testing/ports.ts';
@@ -58,4 +59,16 @@ void t.test('a TCP host port recovers after its relay has failed to start, or ha
   t.equal(await answer(), 'a');
   process.kill(Number(readFileSync(join(folder, 'nsenter.pid'), 'utf8')), 'SIGKILL');
   await eventually('a new relay answers', async () => (await answer()) === 'a');
+});
+
+void t.test('a UDP host port that is in use leaves no socket open', async (t) => {
+  const hostIp = '127.0.0.1';
+  const other = createSocket('udp4');
+  await once(other.bind(0, hostIp), 'listening');
+  t.teardown(() => void other.close());
+  const close = mock.method(Socket.prototype, 'close');
+  t.teardown(() => close.mock.restore());
+  const mapping = { protocol: protocolNumber['UDP']!, hostIp, hostPort: other.address().port, containerPort: 53 };
+  await t.rejects(new HostPorts('', undefined).open('p', [hostIp], [mapping]), /EADDRINUSE/);
+  t.equal(close.mock.callCount(), 1);
 });

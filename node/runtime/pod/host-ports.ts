@@ -91,7 +91,10 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
     pod.send(message, containerPort, podIp);
   });
   server.bind(hostPort, host);
-  await once(server, 'listening');
+  await once(server, 'listening').catch((error: unknown) => {
+    server.close(); // a failed bind leaves a UDP socket open
+    throw error;
+  });
   server.on('error', () => {});
   return () => {
     server.close();
