@@ -72,3 +72,11 @@ void t.test('a UDP host port that is in use leaves no socket open', async (t) =>
   await t.rejects(new HostPorts('', undefined).open('p', [hostIp], [mapping]), /EADDRINUSE/);
   t.equal(close.mock.callCount(), 1);
 });
+
+void t.test('a UDP host port opens on an IPv4 address for a pod that has only IPv6', async (t) => {
+  const ports = new HostPorts('', undefined);
+  t.teardown(() => ports.closeAll());
+  const hostPort = await freePort();
+  const mapping = { protocol: protocolNumber['UDP']!, hostIp: '127.0.0.1', hostPort, containerPort: 53 };
+  await t.resolves(ports.open('p', ['::1'], [mapping]));
+});

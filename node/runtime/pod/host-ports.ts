@@ -74,7 +74,7 @@ async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }
 
 /** Forwards UDP with one socket for each client, so that replies return to that client. */
 async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }: Route): Promise<Closing> {
-  const server = createSocket({ type: datagramType(host), ipv6Only: isIPv6(podIp) });
+  const server = createSocket({ type: datagramType(host), ipv6Only: isIPv6(host) && isIPv6(podIp) });
   const flows = new FlowTable<DatagramSocket>({ flowsMax, idleMs });
   const begin = (client: string, { address, port }: RemoteInfo): DatagramSocket => {
     const pod = flows.add(client, createSocket(datagramType(podIp)));
