@@ -8,6 +8,7 @@ import {
   deployments,
   jobs,
   nodes,
+  persistentVolumeClaims,
   podDisruptionBudgets,
   pods,
   replicaSets,
@@ -82,4 +83,11 @@ void t.test('only the controllers that need an event are woken', async (t) => {
     [],
     'a quota status update',
   );
+});
+
+void t.test('a new claim wakes the SELinux warning controller only if it names a volume', async (t) => {
+  const wakes = async (spec: object): Promise<boolean> =>
+    (await wokenBy(persistentVolumeClaims, object('data', { spec }))).includes('selinux_warning');
+  t.equal(await wakes({ volumeName: 'disk' }), true);
+  t.equal(await wakes({}), false);
 });

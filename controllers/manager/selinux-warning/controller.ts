@@ -28,8 +28,8 @@ export function seLinuxWarningController(context: ControllerContext): Controller
     when: changed(isPodFinished),
     watches: [
       watch(persistentVolumeClaims, {
-        on: ['updated'],
-        when: changed(({ spec }) => spec?.volumeName),
+        on: ['added', 'updated'],
+        when: ({ spec }, before) => spec?.volumeName !== before?.spec?.volumeName,
         wakes: ({ metadata }) => podsIn(metadata?.namespace),
       }),
       watch(persistentVolumes, {
