@@ -52,7 +52,7 @@ export class FlagValues {
   text(name: string): string {
     return String(this.#valueOf(name) ?? '');
   }
-  /** Returns undefined if the flag has neither a value nor a default. */
+  /** Returns undefined if the flag is empty, or has neither a value nor a default. */
   optional(name: string): string | undefined {
     const value = this.#valueOf(name);
     return value === undefined || value === '' ? undefined : String(value);

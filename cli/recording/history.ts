@@ -229,7 +229,7 @@ const dayOf = ({ atMs }: DatedChange): string => new Date(atMs).toISOString().sl
  * recording had already begun at that time on the previous day.
  */
 function onRecordedDay(clock: string, dated: readonly DatedChange[]): number {
-  // A cluster may be days old, but the moments before its last compaction cannot be opened.
+  // if the changes span a day, ignore those before the last compaction: `--at` cannot select them anyway
   const compacted = dated.findLastIndex(({ verb }) => verb === 'was there');
   const kept = spansDay(dated) ? dated.slice(Math.max(0, compacted)) : dated;
   const first = kept[0]!;

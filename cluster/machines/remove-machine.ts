@@ -46,7 +46,10 @@ export async function changeInLink(host: Host, wish: MemberRequest, options: Run
   }
 }
 
-/** A removal still needs the link after the table has changed: it deletes Nodes, releases its lease and answers. */
+/**
+ * True while there are other machines, invitations or running changes. After the last other machine has left the table,
+ * its removal must still delete Nodes, release the lease and answer the caller.
+ */
 export const isLinkNeeded = ({ layout, link }: Host): boolean =>
   otherMachines(link.table).length > 0 || changesUnderWay > 0 || invitationsIn(layout().dataDir).length > 0;
 

@@ -102,7 +102,7 @@ export class StoreAdmin {
     const alarms = await this.#alarms();
     if (alarms.length === 0) return;
     const members = await this.list();
-    // the member ID 0 means that no majority agrees on the data
+    // keep alarms with the member ID 0, which means that no majority agrees on the data
     for (const alarm of alarms.filter(({ memberID }) => memberID !== 0n && !members.some(({ ID }) => ID === memberID)))
       await this.call('Maintenance/Alarm', { action: alarmAction.deactivate, ...alarm });
   }

@@ -96,7 +96,7 @@ export class WriteBehind {
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
-  /** Like `stage`, but replaces an earlier change of the same key, unless that change is already being written. */
+  /** Like `stage`, but a batch keeps only the last such change of each key. */
   stageLatest(op: WriteOp): void {
     this.#staged.latest.set(latin1Of(op.key), op);
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;

@@ -34,8 +34,8 @@ export interface ServiceRoute {
 export type NameRoute =
   | ServiceRoute
   /**
-   * the Host header is not a local name. This may be DNS rebinding: a website that points its own domain at this
-   * machine
+   * the Host header is neither a local name nor an Ingress host. This may be DNS rebinding: a website that points its
+   * own domain at this machine
    */
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' }

@@ -202,7 +202,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
     return restored;
   } catch (error) {
     await rm(temporary, { recursive: true, force: true });
-    if (!exists) await rmdir(dataDir).catch(() => {}); // its creation may be what failed
+    if (!exists) await rmdir(dataDir).catch(() => {}); // the folder may not have been created
     throw error;
   } finally {
     backup.close();

@@ -292,8 +292,8 @@ export class WatchHub {
   }
 
   /**
-   * Alternates between the watcher that is next in turn, so that none starves, and the one that lags most. The latter
-   * catches up with the others, which then share its scan. Returns Infinity if no watcher can receive events.
+   * Returns the revision at which the next scan starts, or Infinity if no watcher can receive events. Scans alternate
+   * between the next watcher in turn, so that none starves, and the one that lags most, so that it joins the others.
    */
   #nextSliceStart(): number {
     let oldest = Infinity;
