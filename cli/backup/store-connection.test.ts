@@ -4,7 +4,9 @@ import t from 'tap';
 import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
 import { saveTable } from '../../cluster/state/config/machine-table.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
-import { checkAddress, storeAddress } from './store-connection.ts';
+import { etcdError } from '../../store/etcd/state-machine/errors.ts';
+import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { StoreConnection, checkAddress, storeAddress } from './store-connection.ts';
 
 void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', async (t) => {
   const cacert = join(t.testdir({ 'ca.crt': Buffer.from('\uFEFFa\r\nb\r\n', 'utf16le') }), 'ca.crt');
@@ -48,4 +50,14 @@ void t.test('checkAddress warns only if ETCDCTL_ENDPOINTS names another store th
 void t.test('checkAddress names the files that are no pair', async (t) => {
   const address = { endpoints: ['h:1'], tls: { cert: 'x', key: 'y' } };
   t.throws(() => checkAddress(address, { cert: 'a', key: 'b' }, {}), { message: /^--cert a and --key b must be/ });
+});
+
+void t.test('authenticate ignores the user only if the store has authentication disabled', async (t) => {
+  let refusal = etcdError('auth-not-enabled');
+  t.capture(GrpcClient.prototype, 'unary', () => Promise.reject(refusal));
+  const connection = new StoreConnection('h:1', storeAddress({ endpoints: 'h:1', user: 'root:x' }, ''));
+  t.teardown(() => connection.close());
+  await t.resolves(connection.authenticate());
+  refusal = etcdError('auth-failed');
+  await t.rejects(connection.authenticate(), /authentication failed/);
 });

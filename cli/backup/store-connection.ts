@@ -7,6 +7,7 @@ import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
 import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
 import { readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
@@ -148,8 +149,13 @@ export class StoreConnection {
   /** If a user is configured, logs in and keeps the token for later calls. */
   async authenticate(): Promise<void> {
     if (this.#user === undefined) return;
-    const { token } = await callEtcd<{ token: string }>(this.#client, 'Auth/Authenticate', this.#user, callTimeoutMs);
-    this.#metadata = { token };
+    try {
+      const { token } = await callEtcd<{ token: string }>(this.#client, 'Auth/Authenticate', this.#user, callTimeoutMs);
+      this.#metadata = { token };
+    } catch (error) {
+      // like etcdctl, continue without a token while the store has authentication disabled
+      if (messageOf(error) !== etcdError('auth-not-enabled').message) throw error;
+    }
   }
 
   /** Resolves only if there is a leader and this member has all writes that were acknowledged before the call. */
