@@ -70,7 +70,8 @@ async function listen(layout: Layout, server: Server, log: Log): Promise<number>
  */
 const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer | undefined> =>
   new Promise((resolve) => {
-    const second = createTcpServer((socket) => void server.emit('connection', socket));
+    const options = { noDelay: true, allowHalfOpen: true }; // as an HTTP server sets them for its own sockets
+    const second = createTcpServer(options, (socket) => void server.emit('connection', socket));
     second.maxConnections = connectionsMax;
     second.once('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'EADDRINUSE') {

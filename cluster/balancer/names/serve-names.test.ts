@@ -281,3 +281,21 @@ void t.test('the port outlives a client that resets while the handler loads, and
   await once(send(upgrade), 'close');
   t.equal(loads, 2);
 });
+
+void t.test('an upgraded connection still gets its answer after the client has half-closed it', async (t) => {
+  const layout = { runDir: t.testdir(), config: { port: -1 } } as Layout;
+  const handler: Pick<NamedServices, 'upgrade' | 'stop'> = {
+    async upgrade(_, client) {
+      await once(client.resume(), 'end');
+      setImmediate(() => client.end('answer'));
+    },
+    stop: () => Promise.resolve(),
+  };
+  const names = await serveNamesPort(layout, silentLog, () => Promise.resolve(handler as NamedServices));
+  t.teardown(() => names.stop());
+  for (const host of hasIpv6Loopback ? ['127.0.0.1', '::1'] : ['127.0.0.1']) {
+    const socket = connect(namesPortOf(layout)!, host);
+    socket.end('GET / HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\n');
+    t.equal((await socket.toArray()).join(''), 'answer', host);
+  }
+});
