@@ -88,7 +88,7 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
     const flow = flows.add(client, { socket, target: pick(listener.wanted, address), close: () => socket.close() });
     socket.on('message', (answer) => {
       flows.use(client);
-      server.send(answer, port, address);
+      if (port !== 0) server.send(answer, port, address); // a send to port 0 throws
     });
     socket.on('error', () => flows.end(client, flow));
     return flow;

@@ -40,7 +40,7 @@ function relay(socket: UdpSocket, dial: () => Promise<Socket>): { close(): void 
       if (isOver) stream.destroy();
       onDatagram(stream, (answer) => {
         flows.use(client);
-        socket.send(answer, port, address);
+        if (port !== 0) socket.send(answer, port, address); // a send to port 0 throws
       });
       for (const datagram of waiting) writeDatagram(stream, datagram);
     };

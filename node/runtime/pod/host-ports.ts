@@ -81,7 +81,7 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
     pod.on('error', () => flows.end(client, pod));
     pod.on('message', (answer) => {
       flows.use(client);
-      server.send(answer, port, address);
+      if (port !== 0) server.send(answer, port, address); // a send to port 0 throws
     });
     return pod;
   };
