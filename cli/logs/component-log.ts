@@ -22,9 +22,9 @@ const copy: Copy = (path, start, end) =>
 
 /** Prints `format(line)` for each line, unless that is undefined. Buffers an incomplete line until the rest arrives. */
 function lineCopy(format: (line: string) => string | undefined): Copy {
+  const decoder = new StringDecoder('utf8');
   let rest = '';
   return async (path, start, end) => {
-    const decoder = new StringDecoder('utf8');
     for await (const chunk of createReadStream(path, { start, end: end - 1 })) {
       const lines = (rest + decoder.write(chunk as Buffer)).split('\n');
       rest = lines.pop() ?? '';
