@@ -1,4 +1,4 @@
-/** Converts HPA metrics between autoscaling/v2 and v1. v1 has no fields for them, so it keeps them in annotations. */
+/** Converts HPA metrics between autoscaling/v2 and v1. v1 keeps all but CPU utilization in annotations. */
 import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 

@@ -104,7 +104,7 @@ export class ResponseOutlet implements Outlet {
     this.#raw.end(last);
   }
 
-  /** Counts a written piece as pending, until `#tookPiece` reports that the client has read it. */
+  /** Counts a written piece as pending, until `#tookPiece` reports that the socket has sent it. */
   #wrotePiece(): void {
     if (this.#waiting++ === 0) this.#progressMs = systemClock.monotonicMs();
   }

@@ -9,7 +9,7 @@ import type { OpenWatch } from './watch-stream.ts';
 
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;
-/** How long a watch stays open for a last progress notification, which lets the checker detect lost events. */
+/** How long a watch waits for a progress notification before it closes. The checker uses that to find lost events. */
 const drainMs = 300;
 const askEveryMs = 200;
 

@@ -112,7 +112,7 @@ export class Search {
     return { findings: structuredClone([...this.#findings.values()]), plans };
   }
 
-  /** Keeps each finding of `#earlier`, unless this search has judged its plan or found its symptom again. */
+  /** Copies the earlier search's findings, except those whose plan this search has judged or whose symptom it found. */
   #keepEarlierFindings(): void {
     if (this.#earlier === undefined) return;
     this.#earlier.#keepEarlierFindings();

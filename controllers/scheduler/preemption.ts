@@ -69,7 +69,7 @@ function victimsOn(
   };
 }
 
-/** makes priorities positive, so that fewer victims cost less even if their priorities are negative */
+/** Added to each victim's priority, so that a victim with a negative priority does not lower the total cost. */
 const priorityOffset = 2 ** 31;
 
 /** Returns a candidate's costs, the most important first. Lower is better. */

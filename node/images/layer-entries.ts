@@ -92,7 +92,7 @@ export class LayerEntries {
     return this.#unpackedBytes;
   }
 
-  /** True if the rules drop an entry's owner, group or file capabilities. */
+  /** True if an entry lost its owner, group or file capabilities because `keepsOwnership` is false. */
   get hasLostOwners(): boolean {
     return this.#hasLostOwners;
   }

@@ -39,7 +39,7 @@ function validateTopologies(terms: TopologySelectorTerm[] | undefined, path: str
       .map(({ key, values }) => JSON.stringify([key, [...new Set(values)].sort()]))
       .sort()
       .join();
-    // an empty term is also reported as a duplicate
+    // Kubernetes reports an empty term as a duplicate, even if it is the only term
     if (earlier.has(id) || list.length === 0) errors.push(duplicate(`${at}.matchLabelExpressions`, ''));
     earlier.add(id);
     return errors;

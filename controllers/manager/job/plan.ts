@@ -78,7 +78,7 @@ function restartsExceed(job: Job, pods: readonly Pod[], backoffLimit: number): b
   return restarts >= Math.max(1, backoffLimit);
 }
 
-/** The ms until activeDeadlineSeconds have passed; undefined without a deadline. */
+/** Returns the time left of `activeDeadlineSeconds`; undefined if the Job has no deadline or is suspended. */
 export function untilDeadlineMs(job: Job, nowMs: number, correct = asStored): number | undefined {
   const { activeDeadlineSeconds } = job.spec ?? {};
   if (activeDeadlineSeconds === undefined || isSuspended(job)) return undefined;

@@ -120,7 +120,7 @@ export class PodBinder {
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
       } else {
-        // After a conflict, keep the reservations: an earlier attempt whose response was lost may have bound the pod.
+        // On a conflict, commit the reservations: an earlier attempt whose response was lost may have bound the pod.
         // The watch will report whether the pod is bound or deleted.
         this.#failed(pod, node, error, isConflict(error));
       }

@@ -98,8 +98,8 @@ export class VolumeBinder implements ReservePlugin {
   }
 
   /**
-   * True if all claims of the pod are bound. `asked` has the versions at which claims got this node as their
-   * selected-node annotation. Throws if such a claim loses the annotation, which means that provisioning has failed.
+   * True if all claims of the pod are bound. `asked` maps a claim's name to the resourceVersion at which we set its
+   * selected-node annotation. Throws if the claim loses that annotation, which means that provisioning has failed.
    */
   #areBound(pod: Pod, node: Node, asked: ReadonlyMap<string | undefined, number>): boolean {
     const nodeName = node.metadata?.name;

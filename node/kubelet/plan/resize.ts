@@ -85,7 +85,7 @@ export function resizeOf(
   return restarts ? 'restart' : 'update';
 }
 
-/** True if the pod's spec sets other resources for a container than the container has (or had when it exited). */
+/** True if a container's resources differ from the pod's spec. Ignores init containers that have finished. */
 export function asksForResize(input: ResizeInput, observed: ObservedPod): boolean {
   const { containers = [], initContainers = [] } = input.pod.spec ?? {};
   return [...containers, ...initContainers].some((container) => {
@@ -140,7 +140,7 @@ export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amo
   return undefined;
 }
 
-/** Returns an error if a new memory limit is below the usage, as the kernel would reject it or kill the container. */
+/** Returns an error if a new memory limit is below the usage. The kernel would reject it or kill the container. */
 export async function memoryInUse(
   input: ResizeInput,
   observed: ObservedPod,
