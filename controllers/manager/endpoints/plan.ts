@@ -99,16 +99,19 @@ function capped(groups: readonly { ports: EndpointPort[]; placed: AddressEntry[]
 } {
   const byIp = (a: AddressEntry, b: AddressEntry): number => (a.address.ip < b.address.ip ? -1 : 1);
   let left = addressesMax;
-  const take = (placed: AddressEntry[], ready: boolean): EndpointAddress[] => {
-    const taken = placed
-      .filter((p) => p.ready === ready)
-      .sort(byIp)
-      .slice(0, left);
-    left -= taken.length;
-    return taken.map((p) => p.address);
+  const take = (ready: boolean): EndpointAddress[][] => {
+    const lists = groups.map(({ placed }) => placed.filter((p) => p.ready === ready).sort(byIp));
+    const count = lists.reduce((sum, list) => sum + list.length, 0) || 1;
+    const room = left;
+    return lists.map((list) => {
+      // as in Kubernetes, each subset gets a share in proportion to its size
+      const taken = list.slice(0, Math.min(left, Math.ceil((list.length * room) / count)));
+      left -= taken.length;
+      return taken.map((p) => p.address);
+    });
   };
-  const ready = groups.map((group) => take(group.placed, true));
-  const notReady = groups.map((group) => take(group.placed, false));
+  const ready = take(true);
+  const notReady = take(false);
   const total = groups.reduce((count, group) => count + group.placed.length, 0);
   const subsets = groups.map((group, i) => ({
     addresses: ready[i],

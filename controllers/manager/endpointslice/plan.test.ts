@@ -205,6 +205,14 @@ void t.test('desiredEndpoints separates ready from unready pods, in one subset f
   test.end();
 });
 
+void t.test('truncation of Endpoints shrinks the subsets in proportion', (test) => {
+  const pods = Array.from({ length: 1250 }, (_, i) => pod(i, { port: i < 1000 ? 81 : 82 }));
+  const { subsets = [] } = desiredEndpoints(service(), pods, undefined);
+  const sizes = subsets.map(({ addresses }) => addresses?.length);
+  test.strictSame(sizes, [800, 200]);
+  test.end();
+});
+
 void t.test('in Endpoints, ports share a subset if the same pods serve them', (test) => {
   const ports = [
     { name: 'web', port: 80, targetPort: 'http' },
