@@ -1,4 +1,6 @@
 import t from 'tap';
+import type { PersistentVolume } from '../../../api/types/core-v1.ts';
+import { boundByController } from '../../../api/volumes/binding.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
 import { nextTurn } from '../../../base/time/slices.ts';
 import * as refs from '../../../client/resources.ts';
@@ -32,8 +34,13 @@ function binderWith(volumes: readonly string[]) {
     csiDrivers: informers.informer(refs.csiDrivers).lister,
     chosen: new Map(),
   };
-  const client = { resource: () => ({ patch: async (name: string) => claimOf(name, '2') }) };
-  return { informers, binder: new VolumeBinder(client as never, storage as never, new TestClock()) };
+  const patches: PersistentVolume[] = [];
+  const patch = async (name: string, _: string, change: PersistentVolume) => {
+    patches.push(change);
+    return claimOf(name, '2');
+  };
+  const client = { resource: () => ({ patch }) };
+  return { informers, patches, binder: new VolumeBinder(client as never, storage as never, new TestClock()) };
 }
 
 void t.test('a volume that is reserved for one pod is not chosen for the next', async (t) => {
@@ -52,6 +59,17 @@ void t.test('a binding fails if the provisioner refuses the node before the cach
   informers.set(refs.persistentVolumeClaims, claimOf('a', '3'));
   binder.changed();
   await t.rejects(binding, /no volume could be provisioned/);
+});
+
+void t.test('a volume that a user has pre-bound is not marked as bound by a controller', async (t) => {
+  const { binder, patches } = binderWith([]);
+  const decisions = [
+    { claim: claimOf('a'), volume: { spec: { claimRef: { namespace: 'default', name: 'a' } } } },
+    { claim: claimOf('b'), volume: { spec: {} } },
+  ];
+  await t.rejects(binder.bind(podOf('a'), node, decisions, AbortSignal.abort()));
+  const marks = patches.map(({ metadata }) => metadata?.annotations?.[boundByController]);
+  t.strictSame(marks, [undefined, 'yes']);
 });
 
 void t.test('a binding fails as soon as its chosen volume is deleted', async (t) => {

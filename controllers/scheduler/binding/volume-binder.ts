@@ -91,7 +91,7 @@ export class VolumeBinder implements ReservePlugin {
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
     const metadata = {
       resourceVersion: volume.metadata?.resourceVersion,
-      annotations: { [boundByController]: 'yes' },
+      ...(volume.spec?.claimRef === undefined && { annotations: { [boundByController]: 'yes' } }),
     };
     const change = { metadata, spec: { claimRef } };
     await this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
