@@ -97,7 +97,7 @@ export function htmlReport(result: BenchResult): string {
     ]),
     ...result.failovers.map(
       (one) =>
-        `<h2>${escapeText(failoverTitle(one))}</h2><p class="${one.lost === 0 ? 'good' : 'bad'}">${failoverText(one)}</p>${failoverChart(one)}`,
+        `<h2>${escapeText(failoverTitle(one))}</h2><p class="${one.lost === 0 && one.outageMs !== undefined ? 'good' : 'bad'}">${failoverText(one)}</p>${failoverChart(one)}`,
     ),
     '<h2>All figures</h2>',
     ...tablesOf(result).map(({ title, head, rows }) => `<h3>${escapeText(title)}</h3>${table(head, rows)}`),

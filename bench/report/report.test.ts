@@ -60,6 +60,13 @@ void t.test('the HTML report has four charts, and escapes strings that come from
   t.end();
 });
 
+void t.test('the HTML report marks a failover as bad if writes did not resume', (t) => {
+  const failovers = result.failovers.map((one) => ({ ...one, outageMs: undefined }));
+  t.match(htmlReport({ ...result, failovers }), '<p class="bad">Writes did not resume');
+  t.match(htmlReport(result), '<p class="good">Writes resumed');
+  t.end();
+});
+
 void t.test('noise alone rarely produces a winner, and a large difference always does', (t) => {
   const random = seededRandom(1);
   const noisy = (rate: number) => roundsOf([0, 1, 2].map(() => rate * (0.85 + random.below(300) / 1000)));
