@@ -14,7 +14,7 @@ export const unresolved =
   /bad address|no such host|ENOTFOUND|EAI_AGAIN|NXDOMAIN|(not|n't) (resolve|translate host)|name or service not known|host not found|UnknownHost|failure in name resolution/i;
 const unanswered =
   /connection refused|ECONNREFUSED|ETIMEDOUT|timed out|i\/o timeout|(failed|unable|could not|can't|cannot) (to )?connect/i;
-const loopback = /\blocalhost\b|127\.0\.0\.1|::1\b/;
+const loopback = /\blocalhost\b|127\.0\.0\.1|\B::1\b/;
 const inLog =
   /(?:bad address|ENOTFOUND|EAI_AGAIN|lookup|can't find|resolve(?: host(?:name)?)?(?: address)?:?|host name|in upstream|UnknownHostException:) ["'‘]?(?!(?:failed|error|the|for|of|host|name|address)\b(?![.-]))([a-z][\w.-]*)/;
 const inSetting = /(?:\/\/|@|^|=)([a-z][a-z\d.-]*)(?::\d+|\/[^@]*$)/;

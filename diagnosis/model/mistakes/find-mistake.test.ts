@@ -151,6 +151,7 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
     { ...service('postgres'), ...env({ DB_HOST: 'postgers' }), log: 'Name or service not known' },
   ],
   [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED 127.0.0.1:5432' }],
+  [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED ::1:5432' }],
   [/port 80 of the Service db/, { ...service('db'), log: 'dial tcp 10.96.0.7:80: i/o timeout' }],
   [/in the background/, { ...command('sh', '-c', 'web &'), status: ended(0) }],
   [
@@ -209,6 +210,7 @@ void t.test('advice for a logged error takes the related objects into account, a
       /does not run yet/,
       { log: 'connect 127.0.0.1:80: connection refused', container: { ports: [{ containerPort: 80 }] } },
     ],
+    [/does not run yet/, { log: 'dial tcp [fd00::1]:80: connection refused' }],
     [/grants this now/, { log: `${forbidden} in the namespace "shop"`, objects: rights }],
     [/a RoleBinding in data/, { log: `${forbidden} in the namespace "data"`, objects: rights }],
     [/a ClusterRoleBinding/, { log: `${forbidden} at the cluster scope`, objects: rights }],
