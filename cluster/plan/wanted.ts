@@ -31,7 +31,7 @@ const anyPort = 0;
 const lastingKeys = /^(name|port|network\.(service|pod)Cidr|store\.(endpoints|caFile|certFile|keyFile))$/;
 
 /**
- * Returns the data folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
+ * Returns the folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
  * and ignores a cluster in a parent folder.
  */
 export const folderToStart = (options: UpOptions, search: Search = 'project'): FoundFolder =>
@@ -89,8 +89,8 @@ function formerClusterNotes(file: string, dataDir: string): string[] {
 }
 
 /**
- * On several machines, `replicas` keeps the number that the cluster began with, and any other number is refused.
- * Returns a note if --replicas repeats that number although this machine has more or fewer replicas.
+ * In a cluster of several machines, the `replicas` setting cannot change, so --replicas accepts only its stored value.
+ * Returns a note if --replicas repeats that value although this machine has more or fewer replicas.
  */
 function unusedReplicasNotes(existing: ClusterConfig | undefined, { replicas }: UpOptions): string[] {
   if (existing?.machines === undefined || replicas !== existing.replicas) return [];

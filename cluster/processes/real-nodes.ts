@@ -133,7 +133,7 @@ function hasLostFiles(initPid: number | undefined): boolean {
   try {
     return statSync(`/proc/${initPid}/root${runtimeFolder}`, { throwIfNoEntry: false }) === undefined;
   } catch {
-    return false; // we may not look into the node, so keep its containers
+    return false; // we cannot inspect the node's files, so keep its containers running
   }
 }
 

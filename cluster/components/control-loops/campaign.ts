@@ -84,7 +84,7 @@ export interface LoopSettings extends Pick<ControlLoopTask, 'controllers' | 'sch
 
 interface Candidate {
   readonly loop: ControlLoopTask['loop'];
-  /** the user name in the loop's client certificate */
+  /** the name of the loop's client certificate in the PKI folder */
   readonly user: 'controller-manager' | 'scheduler';
   readonly lease: string;
 }

@@ -75,7 +75,10 @@ export const isRestored = (dataDir: string): boolean => readState(dataDir)?.rest
 /** How much `restore` and `recover` raise the revision: far beyond the revisions of the lost writes. */
 export const defaultRevisionBump = 1_000_000_000;
 
-/** Returns the highest revision to which `restore` or `recover` has bumped the store, or 0. Old files lack it. */
+/**
+ * Returns the highest revision to which `restore` or `recover` has bumped the store, or 0. Assumes the default bump if
+ * an older version restored the cluster without recording the revision.
+ */
 export function restoredRevisionOf(dataDir: string): number {
   const state = readState(dataDir);
   return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);
@@ -198,7 +201,7 @@ export function latestLayout(first: Layout): () => Layout {
       layout = findState(first.dataDir) ?? layout;
       stamp = now;
     } catch (error) {
-      // a running component outlives a damaged file, which commands report
+      // keep the last good layout, so that the component keeps running. CLI commands report the damaged file
       if (!(error instanceof DamagedStateError)) throw error;
     }
     return layout;

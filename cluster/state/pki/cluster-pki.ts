@@ -136,7 +136,7 @@ function ensureTokenKeys(dir: string, isDurable: boolean): void {
 }
 
 /**
- * How often a running cluster looks for due certificates. Timers stand still while the machine is suspended, and
+ * How often a running cluster looks for certificates to renew. Timers pause while the machine is suspended, and
  * certificates may expire meanwhile. So after the machine wakes, the cluster may be unusable for up to this long.
  */
 export const certificateCheckMs = 30_000;

@@ -236,8 +236,8 @@ class DataLostError extends Error {
 }
 
 /**
- * Rethrows an error from opening a log. A member that has lost its store derives its id from its flags. If it had
- * joined a running cluster, that id differs from the one in its log, so the log seems to be another member's.
+ * Rethrows an error from opening a log. If the store is empty and the log seems to be another member's, adds that the
+ * store may be lost: a member without a store derives its id from its flags, which is wrong if it joined later.
  */
 export function explainForeignLog(error: unknown, { appliedIndex, mvcc }: StoreState, dataDir: string): never {
   if (!(error instanceof WrongDataDirError) || appliedIndex > 0 || mvcc.revision > 1) throw error;
