@@ -70,9 +70,10 @@ function folderDespiteMistakes(file: string | undefined, project: string): Found
  * folder, a world-writable folder, or a folder of another user.
  */
 function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
+  const home = existsSync(homePath('~')) ? realpathSync(homePath('~')) : '';
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
     const project = dirname(below);
-    const isHome = [below, project].includes(homePath('~'));
+    const isHome = [below, project].includes(home);
     if (project === below || isHome) return undefined;
     const { uid, mode } = statSync(project);
     if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return undefined;
