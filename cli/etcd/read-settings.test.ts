@@ -262,3 +262,13 @@ void t.test('only feature gates without effect cause a notice', (t) => {
   t.strictSame(noted, [{ gate: 'FastLeaseKeepAlive' }]);
   t.end();
 });
+
+void t.test('a legacy flag conflicts with --feature-gates only if both set the same gate', (t) => {
+  const gatesWith = (gates: string): string =>
+    readSettings(['--experimental-initial-corrupt-check=false', `--feature-gates=${gates}`], {}).values.text(
+      'feature-gates',
+    );
+  t.equal(gatesWith('CompactHashCheck=true'), 'CompactHashCheck=true,InitialCorruptCheck=false');
+  t.throws(() => gatesWith('InitialCorruptCheck=true'), /are both set/);
+  t.end();
+});

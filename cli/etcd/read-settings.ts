@@ -79,7 +79,7 @@ function fromEnvironment(environment: Environment, line: readonly GivenFlag[], n
   return given;
 }
 
-/** Converts a legacy flag to its feature gate, `Gate=true|false`. Such flags cannot be mixed with --feature-gates. */
+/** Converts a legacy flag to its feature gate, `Gate=true|false`. */
 function gateOf(name: string, text: string): string {
   return `${olderGates[name]}=${String(readFlag({ name, type: 'boolean' }, text))}`;
 }
@@ -118,8 +118,12 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
     else if (ownFlags.has(current)) texts.set(current, text);
   }
   if (gates.length > 0) {
-    if (texts.has('feature-gates')) throw new UserError('--feature-gates and older --experimental- flags are both set');
-    texts.set('feature-gates', gates.join(','));
+    const listed = texts.get('feature-gates') ?? '';
+    const named = readFeatureGates(listed);
+    // as in etcd 3.6, the two forms conflict only if they set the same gate
+    if (gates.some((gate) => named.has(gate.split('=')[0]!)))
+      throw new UserError('--feature-gates and older --experimental- flags are both set');
+    texts.set('feature-gates', [listed, ...gates].filter(Boolean).join(','));
   }
   readFeatureGates(texts.get('feature-gates') ?? '', notices);
   const values = new Map<string, FlagValue>();
