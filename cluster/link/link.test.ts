@@ -215,3 +215,13 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
   await eventually('the oldest sockets close', () => idle.slice(0, 10).every(({ destroyed }) => destroyed), waitMs);
   for (const socket of idle) socket.destroy();
 });
+
+void t.test('a pool passes on an EOF that arrives before its connection is ready', async (t) => {
+  const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
+  const target = await listening(t, (socket) => socket.resume().once('end', () => socket.end('bye')));
+  const far = await listening(t, (connection) => servePool(connection, dial));
+  const pool = new StreamPool(() => Promise.resolve(dial(far)));
+  t.teardown(() => pool.close());
+  const near = await listening(t, (client) => client.once('end', () => void pool.pass(client, String(target))));
+  t.equal(String(await buffer(dial(near).end())), 'bye');
+});

@@ -33,6 +33,7 @@ async function carry(connection: Socket, socket: Socket): Promise<void> {
   const abort = (): void => void socket.destroy();
   connection.once('close', abort);
   socket.on('error', abort).once('end', () => send(framed(endMark)));
+  if (socket.readableEnded) send(framed(endMark)); // the EOF arrived while we dialed the connection
   socket.on('data', (chunk: Buffer) => {
     if (send(framed(chunk.length, chunk))) return;
     socket.pause();
