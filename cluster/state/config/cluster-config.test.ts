@@ -50,6 +50,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
   'a scalar instead of a map': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],
   'a list as the whole file': ['- a\n- b', /expected keys with values/],
   'broken YAML': ['replicas: [3\nport: 1', /^c\.yaml:2: /],
+  'an alias without an anchor': ['port: 7000\nname: *main', /^c\.yaml:2: the alias \*main has no anchor/],
   'a key given twice': ['port: 7000\nport: 8000', /^c\.yaml:2: Map keys must be unique/],
   'a value that is not among the choices': [
     'nodes: {offline: never}',

@@ -109,6 +109,8 @@ function resolve(document: Document, reading: Reading): void {
   visit(document, {
     Node(_, node, parents) {
       if (parents.length > 4 * depthMax) refuse(reading, node, 'too many values, or nested too deeply');
+      if (isAlias(node) && !anchors.has(node.source))
+        refuse(reading, node, `the alias *${node.source} has no anchor; put quotes around a value that begins with *`);
       if (isAlias(node)) reading.targets.set(node, anchors.get(node.source));
       else if (node.anchor !== undefined) anchors.set(node.anchor, node);
       const keys = new Set<string>();
