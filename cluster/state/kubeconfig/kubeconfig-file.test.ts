@@ -100,3 +100,17 @@ void t.test('a lost current context is restored, and the user’s contexts stay'
   maybeRestoreContext(layout);
   t.strictSame(parse(readFileSync(layout.kubeconfig, 'utf8')), edited, 'an edited context keeps its user');
 });
+
+void t.test('a kubeconfig stays as an editor has saved it, unless it names another server', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir: t.testdir() });
+  await ensurePki(layout);
+  const text = kubeconfigFor(layout, 'admin');
+  const afterUp = (saved: string): string => {
+    writeFileSync(layout.kubeconfig, saved);
+    writeKubeconfig(layout);
+    return readFileSync(layout.kubeconfig, 'utf8');
+  };
+  const edits = ['"$&"', "'$&'", '$& # mine'].map((form) => text.replace(layout.balancerUrl, form));
+  for (const saved of [...edits, text.replaceAll('\n', '\r\n'), `\uFEFF${text}`]) t.equal(afterUp(saved), saved);
+  t.equal(afterUp(text.replace(layout.balancerUrl, '$&0')), text);
+});

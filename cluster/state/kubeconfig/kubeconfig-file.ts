@@ -79,8 +79,9 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
   const pkcs8 = base64(readPkiFile(layout.pkiDir, 'admin.key'));
   const updated = withCertificate(present, entry).replaceAll(pkcs8, entry.key);
-  const needed = [`server: ${entry.server}\n`, entry.authority, entry.certificate];
-  const isUsable = hasWholeKubeconfig(layout, present) && needed.every((part) => updated.includes(part));
+  const words = updated.split(/[\s"',{}]+/);
+  const needed = [entry.server, entry.authority, entry.certificate];
+  const isUsable = hasWholeKubeconfig(layout, present) && needed.every((part) => words.includes(part));
   const text = isUsable ? updated : kubeconfigFor(layout, 'admin');
   if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
 }
