@@ -130,7 +130,7 @@ void t.test('deleting a project stops its cluster; prune keeps that of a moved, 
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));
   cpSync(at('moved'), at('student'), { recursive: true });
-  t.match(await tryIn('student', 'status'), { code: 1, stderr: /^kuorum: this project is a copy/ });
+  t.match(await tryIn('student', 'down'), { code: 0 }, 'the project may have been moved with cp and rm');
   t.match(await runIn('student', 'reset --yes'), /The cluster of .*shop stays/);
   t.match(await tryIn('moved', 'prune --yes'), { code: 1, stderr: /nothing was deleted: this project has moved/ });
   t.match(await tryIn('moved', 'status'), { code: 0, stderr: /this project has moved/ });

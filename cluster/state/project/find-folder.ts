@@ -146,12 +146,14 @@ export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): str
     const advice = 'To use the cluster without reading this file, add --data-dir .kuorum';
     throw new UserError(`${error.message}\n${advice}`, error.exitCode, { cause: error });
   }
-  const original = originalOf(folder);
   const dataDir = resolveDataDir(folder);
-  if (original === undefined && dataDir !== folder && hasLostProject(dataDir))
+  if (dataDir !== folder && hasLostProject(dataDir)) {
     warn(
       'this project has moved. Run `kuorum up` in it: until then, its cluster uses the old paths and counts as gone',
     );
+    return dataDir;
+  }
+  const original = originalOf(folder);
   if (original === undefined) return dataDir;
   throw new UserError(
     `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` copies the original project's cluster`,
