@@ -1,6 +1,7 @@
 import { createReadStream, createWriteStream, mkdirSync, openSync, closeSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { pipeline as connect } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { makeFolder } from '../../base/files/make-folder.ts';
@@ -130,9 +131,9 @@ export async function unpackRecording(file: string, folder: string): Promise<voi
   const unpacker = new Unpacker(folder);
   const parser = new TarParser(unpacker);
   try {
-    await pipeline(createReadStream(file), createGunzip(), async (chunks: AsyncIterable<Buffer>) => {
-      for await (const chunk of chunks) parser.push(chunk);
-    });
+    // Iterate outside the pipeline. Inside it, an error of the parser can be replaced by "The operation was aborted"
+    const chunks: AsyncIterable<Buffer> = connect(createReadStream(file), createGunzip(), () => {});
+    for await (const chunk of chunks) parser.push(chunk);
     parser.end();
     if (!unpacker.found.has('about.json') || !unpacker.found.has('store.db')) throw new Error('parts are missing');
   } catch (error) {
