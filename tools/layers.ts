@@ -68,10 +68,7 @@ function documentationProblems(): string[] {
 }
 
 function cycleProblems(imports: readonly Import[]): string[] {
-  const problems = fileCycles(imports)
-    // the simulator is exempt, because the classes of its members, network and disk refer to each other
-    .filter(([first]) => !first?.startsWith('sim/simulator/'))
-    .map((files) => `these files import each other: ${files.join(', ')}`);
+  const problems = fileCycles(imports).map((files) => `these files import each other: ${files.join(', ')}`);
   for (const [parent, folderGroups] of folderCycles(imports)) {
     for (const cycle of folderGroups) {
       problems.push(`folders of ${parent || 'the project'}/ import each other in a cycle: ${cycle.join(', ')}`);

@@ -1,20 +1,30 @@
+import type { Random } from '../../base/random.ts';
 import type { DiskFile } from '../../raft/runtime/disk/disk.ts';
 import type { ProcessLifetime } from './event-queue.ts';
-import type { SimDisk } from './sim-disk.ts';
 import { systemError } from './system-error.ts';
 import { sectorBytes } from './sim-file.ts';
 import type { SimFile } from './sim-file.ts';
+import type { DiskOperation } from './types.ts';
+
+/** The latencies and faults of the disk that holds a file. `SimDisk` implements it. */
+interface Device {
+  readonly syncsWrites: boolean;
+  readonly random: Random;
+  pass(life: ProcessLifetime, operation: DiskOperation, effect?: () => void): Promise<void>;
+  failBy(kind: 'write' | 'sync' | 'read', operation: string, path: string): void;
+  admitWrite(bytes: number, path: string): number;
+}
 
 /** A file that a process has open. A write reaches the page cache at once, but the call returns later. */
 export class OpenFile implements DiskFile {
   readonly writevSynced: DiskFile['writevSynced'];
-  readonly #disk: SimDisk;
+  readonly #disk: Device;
   readonly #life: ProcessLifetime;
   readonly #path: string;
   readonly #file: SimFile;
   #open = true;
 
-  constructor(disk: SimDisk, life: ProcessLifetime, path: string, file: SimFile) {
+  constructor(disk: Device, life: ProcessLifetime, path: string, file: SimFile) {
     this.#disk = disk;
     this.#life = life;
     this.#path = path;

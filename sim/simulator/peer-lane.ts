@@ -2,10 +2,10 @@ import type { Message, NodeId } from '../../raft/core/types.ts';
 import { messageBytes } from '../../raft/runtime/transport/message-codec.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
 import type { SimEvent } from './event-queue.ts';
+import type { PeerPort, SimNetwork } from './sim-network.ts';
 import { OrderedStream } from './sim-path.ts';
 import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
-import type { SimTransport } from './sim-transport.ts';
 
 // These times match the real transport's OutboundLane, except for the shorter `verdictMs`: the time that the lane has
 // to reconnect after a break, before it calls `onPeerClosed`.
@@ -21,9 +21,17 @@ const lateMsMax = 1_500;
 const retryUs = 1_000_000;
 const stalledUs = 6_000_000;
 
+/** The transport that opens a lane. */
+interface LaneOwner extends PeerPort {
+  readonly network: SimNetwork;
+  readonly id: NodeId;
+  readonly urls: readonly string[];
+  laneUp(peer: NodeId): void;
+}
+
 /** A connection between two members. */
 interface Link {
-  readonly target: SimTransport;
+  readonly target: PeerPort;
   readonly stream: OrderedStream;
   readonly forth: SimPath;
   readonly back: SimPath;
@@ -34,7 +42,7 @@ interface Link {
 
 /** Simulates OutboundLane: one of the two streams to a peer. The stream reopens after a break. */
 export class PeerLane {
-  readonly #own: SimTransport;
+  readonly #own: LaneOwner;
   readonly #peer: PeerAddress;
   readonly #lane: 'urgent' | 'bulk';
   #link: Link | undefined;
@@ -46,7 +54,7 @@ export class PeerLane {
   #frame: Message[] = [];
   #frameAtUs = -1;
 
-  constructor(own: SimTransport, peer: PeerAddress, lane: 'urgent' | 'bulk') {
+  constructor(own: LaneOwner, peer: PeerAddress, lane: 'urgent' | 'bulk') {
     this.#own = own;
     this.#peer = peer;
     this.#lane = lane;
@@ -97,7 +105,7 @@ export class PeerLane {
   }
 
   /** Called if the peer's process has ended but its machine is still up. */
-  targetEnded(target: SimTransport): void {
+  targetEnded(target: PeerPort): void {
     const link = this.#link;
     if (link?.target !== target) return;
     const { back } = link;
@@ -111,7 +119,7 @@ export class PeerLane {
   }
 
   /** Called if the peer has restarted as a new process. The old connection breaks. */
-  targetReplaced(target: SimTransport): void {
+  targetReplaced(target: PeerPort): void {
     const old = this.#link?.target;
     if (old !== undefined && old !== target) this.targetEnded(old);
   }
@@ -131,13 +139,13 @@ export class PeerLane {
       const silent = forth.blocked || back.blocked || target?.life.paused === true || network.isDark(to);
       if (silent) forth.queue.plan(acceptTimeoutMs * 1000, life, () => this.#connectFailed(this.#nextBackoffMs()));
       else if (target === undefined) this.#connectFailed(this.#nextBackoffMs());
-      else if (!this.#own.means(target, this.#peer.id)) this.#connectFailed(backoffRefusedMs);
+      else if (!target.isMember(this.#own.clusterId, this.#peer.id)) this.#connectFailed(backoffRefusedMs);
       else if (target.hasRemoved(this.#own.id)) this.#removed();
       else this.#accepted(target, forth, back);
     });
   }
 
-  #accepted(target: SimTransport, forth: SimPath, back: SimPath): void {
+  #accepted(target: PeerPort, forth: SimPath, back: SimPath): void {
     this.#inDoubt = false;
     this.#cancelVerdict();
     this.#backoffMs = backoffMinMs;

@@ -1,8 +1,7 @@
 import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
 import { clientUrl, peerUrl } from './sim-network.ts';
-import { ClusterMember } from './sim-member.ts';
+import { ClusterMember, type MemberHost } from './sim-member.ts';
 import type { CrashOptions, Place, SimCluster, SimMember, StoreState } from './types.ts';
-import type { SeededSimulator } from './simulator.ts';
 
 /** The log is compacted after only a few entries, so that snapshots happen often. */
 const defaults: Partial<EtcdMemberOptions> = { snapshotCount: 200, catchUpEntries: 50 };
@@ -10,10 +9,10 @@ const defaults: Partial<EtcdMemberOptions> = { snapshotCount: 200, catchUpEntrie
 export const nameOf = (place: Place): string => `n${place}`;
 
 export class Cluster implements SimCluster {
-  readonly #sim: SeededSimulator;
+  readonly #sim: MemberHost;
   readonly members: ClusterMember[] = [];
 
-  constructor(sim: SeededSimulator, size: number) {
+  constructor(sim: MemberHost, size: number) {
     this.#sim = sim;
     const initialCluster = Object.fromEntries(
       Array.from({ length: size }, (_, place) => [nameOf(place), [peerUrl(place)]]),

@@ -4,6 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { openRaftNode } from '../../raft/runtime/node.ts';
 import type { Inspection } from '../../raft/core/inspection.ts';
 import type { RawNode } from '../../raft/core/raw-node.ts';
+import type { RaftInvariants } from '../../raft/core/testing/invariants.ts';
 import type { Message, RawNodeApi } from '../../raft/core/types.ts';
 import type { NodeStatus, RaftNodeOptions } from '../../raft/runtime/types.ts';
 import { bootstrapOf, type EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
@@ -12,19 +13,40 @@ import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 import { openMember } from '../../store/etcd/member/open-member.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
 import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
-import { ProcessLifetime } from './event-queue.ts';
+import { type EventQueue, ProcessLifetime } from './event-queue.ts';
 import { observedCore } from './observed-core.ts';
 import { peerCalls } from './peer-calls.ts';
 import { BackendStore } from './sim-backend.ts';
 import { MachineClock } from './sim-clock.ts';
 import { SimDisk } from './sim-disk.ts';
+import type { SimNetwork } from './sim-network.ts';
 import { SimServer } from './sim-server.ts';
 import { SimTransport } from './sim-transport.ts';
 import { randomStream } from './sim-random.ts';
 import { storeStateOf } from './store-hash.ts';
 import { traceLog } from './trace-log.ts';
-import type { CrashOptions, MemberLife, Place, SimMember, StoreState } from './types.ts';
-import type { SeededSimulator } from './simulator.ts';
+import type {
+  CrashOptions,
+  MemberLife,
+  Place,
+  SimFailure,
+  SimMember,
+  Simulator,
+  SimulatorOptions,
+  StoreState,
+} from './types.ts';
+
+/** The parts of the simulator that its members use. */
+export interface MemberHost extends Pick<Simulator, 'seed' | 'nowMs' | 'trace'> {
+  readonly options: SimulatorOptions;
+  readonly queue: EventQueue;
+  readonly network: SimNetwork;
+  readonly servers: Map<Place, SimServer>;
+  readonly invariants: RaftInvariants | undefined;
+  readonly turnUsMax: number;
+  readonly tracing: boolean;
+  fail(failure: SimFailure): void;
+}
 
 /** Replaces bcrypt, which is not deterministic: it runs outside of simulated time and uses random salts. */
 const simPasswords: PasswordHasher = {
@@ -46,7 +68,7 @@ export class ClusterMember implements SimMember {
   readonly options: EtcdMemberOptions;
   readonly clock: MachineClock;
   readonly disk: SimDisk;
-  readonly #sim: SeededSimulator;
+  readonly #sim: MemberHost;
   readonly #store: BackendStore;
   life: MemberLife = 'down';
   error: Error | undefined;
@@ -58,7 +80,7 @@ export class ClusterMember implements SimMember {
   #server: SimServer | undefined;
   #machine: StoreMachine | undefined;
 
-  constructor(sim: SeededSimulator, place: Place, options: Omit<EtcdMemberOptions, 'log'>) {
+  constructor(sim: MemberHost, place: Place, options: Omit<EtcdMemberOptions, 'log'>) {
     this.#sim = sim;
     this.place = place;
     this.name = options.name;
@@ -86,7 +108,7 @@ export class ClusterMember implements SimMember {
   start(): void {
     if (this.life === 'failed') this.life = 'down';
     if (this.life !== 'down') return;
-    this.#sim.note(this.name, () => 'starts');
+    this.#sim.trace(this.name, () => 'starts');
     this.starts++;
     this.life = 'starting';
     this.error = undefined;
@@ -104,7 +126,7 @@ export class ClusterMember implements SimMember {
 
   crash({ kind = 'power', unsynced }: CrashOptions = {}): void {
     if (this.#process === undefined) return;
-    this.#sim.note(this.name, () => `crashes (${kind})`);
+    this.#sim.trace(this.name, () => `crashes (${kind})`);
     const silent = kind === 'power' && this.disk.random.next() < silentChance;
     this.#end(silent);
     this.life = 'down';
@@ -116,7 +138,7 @@ export class ClusterMember implements SimMember {
   stop(): void {
     const process = this.#process;
     if (this.life !== 'running' || process === undefined) return;
-    this.#sim.note(this.name, () => 'stops');
+    this.#sim.trace(this.name, () => 'stops');
     this.life = 'stopping';
     this.#sim.queue.plan(0, process, () => {
       this.etcd!.stop().then(
@@ -128,14 +150,14 @@ export class ClusterMember implements SimMember {
 
   pause(): void {
     if (this.#process === undefined || this.#process.paused) return;
-    this.#sim.note(this.name, () => 'pauses');
+    this.#sim.trace(this.name, () => 'pauses');
     this.#process.pause();
     if (this.#transport !== undefined) this.#sim.network.paused(this.#transport);
   }
 
   resume(): void {
     if (this.#process?.paused !== true) return;
-    this.#sim.note(this.name, () => 'resumes');
+    this.#sim.trace(this.name, () => 'resumes');
     this.#process.resume();
   }
 
@@ -150,7 +172,7 @@ export class ClusterMember implements SimMember {
   #opened(process: ProcessLifetime, etcd: EtcdMember): void {
     this.etcd = etcd;
     this.life = 'running';
-    this.#sim.note(this.name, () => 'is ready');
+    this.#sim.trace(this.name, () => 'is ready');
     void etcd.failed.then(async (error) => {
       if (this.#sim.options.stopsAfterFailure) await etcd.stop().catch(() => {});
       return this.#failed(process, error);
@@ -159,7 +181,7 @@ export class ClusterMember implements SimMember {
 
   #stopped(process: ProcessLifetime): void {
     if (this.#process !== process) return;
-    this.#sim.note(this.name, () => 'has stopped');
+    this.#sim.trace(this.name, () => 'has stopped');
     this.#end(false);
     this.life = 'down';
   }
@@ -167,7 +189,7 @@ export class ClusterMember implements SimMember {
   /** Called if the process exits because of a fatal error. */
   #failed(process: ProcessLifetime, error: Error): void {
     if (this.#process !== process) return;
-    this.#sim.note(this.name, () => `exits with an error: ${error.message}`);
+    this.#sim.trace(this.name, () => `exits with an error: ${error.message}`);
     // as in etcd, a joining member gives up if no other member answers
     const isAlone = error.message.includes('could not retrieve cluster information');
     const expected = this.disk.mayFail || isAlone || error instanceof MemberRemovedError;
@@ -258,7 +280,7 @@ export class ClusterMember implements SimMember {
     } catch (error) {
       this.#violated(error as Error);
     }
-    if (this.#sim.tracing) this.#sim.note(this.name, () => messageText(sent));
+    if (this.#sim.tracing) this.#sim.trace(this.name, () => messageText(sent));
     return sent;
   }
 

@@ -1,25 +1,41 @@
-import type { EventQueue } from './event-queue.ts';
+import type { Message, NodeId } from '../../raft/core/types.ts';
+import type { TransportEvents } from '../../raft/runtime/transport/transport.ts';
+import type { Method } from '../../wire/grpc/server.ts';
+import type { EventQueue, ProcessLifetime } from './event-queue.ts';
 import { healthyLink, SimPath } from './sim-path.ts';
 import { randomStream } from './sim-random.ts';
-import type { SimTransport } from './sim-transport.ts';
-import type { Transfer } from './snapshot-stream.ts';
 import type { Endpoint, LinkFaults, Place, SimNetworkControl } from './types.ts';
 
 export const peerUrl = (place: Place): string => `http://n${place}:2380`;
 export const clientUrl = (place: Place): string => `http://n${place}:2379`;
+
+/** A member's transport, as the network and the other members see it. `SimTransport` implements it. */
+export interface PeerPort {
+  readonly place: Place;
+  readonly life: ProcessLifetime;
+  readonly clusterId: string;
+  readonly events: TransportEvents;
+  readonly methods: ReadonlyMap<string, Method>;
+  isMember(clusterId: string, id: NodeId): boolean;
+  hasRemoved(id: NodeId): boolean;
+  called(id: NodeId, urls: readonly string[]): void;
+  receive(messages: readonly Message[]): void;
+  lanesTo(place: Place): Iterable<{ targetEnded(target: PeerPort): void; targetReplaced(target: PeerPort): void }>;
+}
 
 /** The simulated network: a one-way path from each member or client to each other one, and the listening servers. */
 export class SimNetwork implements SimNetworkControl {
   readonly queue: EventQueue;
   /** true if messages are encoded and decoded, as on a real connection */
   readonly encode: boolean;
-  readonly transfers = new Set<Transfer>();
+  /** the snapshots in transit */
+  readonly transfers = new Set<{ touches(transport: PeerPort): boolean; reset(): void }>();
   messagesSent = 0;
   snapshotBreaks = 0;
   readonly #seed: number;
   readonly #paths = new Map<Endpoint, Map<Endpoint, SimPath>>();
-  readonly #listening = new Map<Place, SimTransport>();
-  readonly #transports = new Set<SimTransport>();
+  readonly #listening = new Map<Place, PeerPort>();
+  readonly #transports = new Set<PeerPort>();
   /** machines without power; attempts to connect to them get no reply, not even a refusal */
   readonly #dark = new Set<Place>();
   readonly #places = new Map<string, Place>();
@@ -62,7 +78,7 @@ export class SimNetwork implements SimNetworkControl {
     return this.#dark.has(place);
   }
 
-  listen(transport: SimTransport): void {
+  listen(transport: PeerPort): void {
     this.#dark.delete(transport.place);
     this.#listening.set(transport.place, transport);
     this.#transports.add(transport);
@@ -70,12 +86,12 @@ export class SimNetwork implements SimNetworkControl {
       for (const lane of other.lanesTo(transport.place)) lane.targetReplaced(transport);
   }
 
-  listening(place: Place): SimTransport | undefined {
+  listening(place: Place): PeerPort | undefined {
     return this.#listening.get(place);
   }
 
   /** Called when a transport closes, or its process ends. */
-  leave(transport: SimTransport, silently: boolean): void {
+  leave(transport: PeerPort, silently: boolean): void {
     if (this.#listening.get(transport.place) === transport) this.#listening.delete(transport.place);
     this.#transports.delete(transport);
     for (const transfer of this.transfers) if (transfer.touches(transport)) transfer.reset();
@@ -87,7 +103,7 @@ export class SimNetwork implements SimNetworkControl {
   }
 
   /** Called when a process is paused. Unless it resumes in time, connections to it end by keep-alive timeout. */
-  paused(transport: SimTransport): void {
+  paused(transport: PeerPort): void {
     for (const path of this.#towards(transport.place))
       path.suspect(() => transport.life.alive && transport.life.paused);
   }

@@ -9,7 +9,7 @@ import type { TransportEvents, TransportOptions } from '../../raft/runtime/trans
 import type { PeerAddress } from '../../raft/runtime/types.ts';
 import type { ProcessLifetime } from './event-queue.ts';
 import { PeerLane } from './peer-lane.ts';
-import type { SimNetwork } from './sim-network.ts';
+import type { PeerPort, SimNetwork } from './sim-network.ts';
 import { sendSnapshot } from './snapshot-stream.ts';
 import type { Place } from './types.ts';
 
@@ -23,17 +23,17 @@ interface Peer {
 export type SentObserver = (message: Message) => Message | undefined;
 
 /** Simulates all peer connections of a member's process. It stands in for the real, gRPC-based `Transport`. */
-export class SimTransport implements PeerTransport {
+export class SimTransport implements PeerTransport, PeerPort {
   readonly network: SimNetwork;
   readonly place: Place;
   readonly life: ProcessLifetime;
   readonly id: NodeId;
+  readonly clusterId: string;
   readonly urls: readonly string[];
   readonly events: TransportEvents;
   readonly ports: readonly number[] = [2380];
   /** the gRPC methods that the peer port serves besides those of Raft */
   readonly methods: ReadonlyMap<string, Method>;
-  readonly #clusterId: string;
   readonly #onSent: SentObserver;
   readonly #isRemoved: TransportOptions['isRemoved'];
   readonly #book: AddressBook;
@@ -51,7 +51,7 @@ export class SimTransport implements PeerTransport {
     this.place = place;
     this.life = life;
     this.id = options.own.id;
-    this.#clusterId = options.own.clusterId;
+    this.clusterId = options.own.clusterId;
     this.urls = options.own.urls ?? [];
     this.#book = new AddressBook(this.id, options.isRemoved);
     this.events = options.events;
@@ -116,7 +116,7 @@ export class SimTransport implements PeerTransport {
     const address = this.#peers.get(offer.to)?.address;
     if (address === undefined || this.#closed) throw new Error(`the address of member ${offer.to} is not known`);
     if (this.#onSent(offer) === undefined) throw new Error('the snapshot is lost');
-    await sendSnapshot(this, address, offer, chunks);
+    await sendSnapshot(this.network, this, address, offer, chunks);
   }
 
   close(): Promise<void> {
@@ -143,9 +143,9 @@ export class SimTransport implements PeerTransport {
     if (ours.length > 0) this.events.onMessages(ours);
   }
 
-  /** Returns true if `target` is open, belongs to our cluster, and has the expected id. */
-  means(target: SimTransport, id: NodeId): boolean {
-    return target.id === id && target.#clusterId === this.#clusterId && !target.#closed;
+  /** Returns true if this transport is open, and belongs to that member of that cluster. */
+  isMember(clusterId: string, id: NodeId): boolean {
+    return this.id === id && this.clusterId === clusterId && !this.#closed;
   }
 
   /** Returns true if this member knows that member `id` was removed from the cluster. */

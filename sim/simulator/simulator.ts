@@ -113,15 +113,11 @@ export class SeededSimulator implements Simulator {
   }
 
   trace(who: string, what: () => string): void {
-    this.note(who, what);
-  }
-
-  note(who: string, what: () => string): void {
     this.options.trace?.(this.queue.timeUs, who, what());
   }
 
   fail(failure: SimFailure): void {
-    this.note('world', () => `${failure.kind}: ${failure.error.message}`);
+    this.trace('world', () => `${failure.kind}: ${failure.error.message}`);
     this.failures.push(failure);
   }
 

@@ -1,10 +1,9 @@
 import type { Message } from '../../raft/core/types.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
-import type { SimNetwork } from './sim-network.ts';
+import type { PeerPort, SimNetwork } from './sim-network.ts';
 import { OrderedStream } from './sim-path.ts';
 import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
-import type { SimTransport } from './sim-transport.ts';
 
 const pieceBytes = 16 * 1024;
 /** The flow control window: the maximum number of pieces that are sent but not yet read by the receiver. */
@@ -16,8 +15,8 @@ const broken = (): Error => new Error('the snapshot stream broke');
 /** A bounded buffer between the sender's process and the receiver's. */
 class Transfer implements Connection {
   readonly #network: SimNetwork;
-  readonly #from: SimTransport;
-  readonly #to: SimTransport;
+  readonly #from: PeerPort;
+  readonly #to: PeerPort;
   readonly #forth: SimPath;
   readonly #back: SimPath;
   readonly #stream: OrderedStream;
@@ -32,12 +31,12 @@ class Transfer implements Connection {
   /** the result as the sender sees it */
   outcome: 'open' | 'done' | Error = 'open';
 
-  constructor(from: SimTransport, to: SimTransport) {
-    this.#network = from.network;
+  constructor(network: SimNetwork, from: PeerPort, to: PeerPort) {
+    this.#network = network;
     this.#from = from;
     this.#to = to;
-    this.#forth = from.network.path(from.place, to.place);
-    this.#back = from.network.path(to.place, from.place);
+    this.#forth = network.path(from.place, to.place);
+    this.#back = network.path(to.place, from.place);
     this.#stream = new OrderedStream(this.#forth, to.life);
     this.#forth.connections.add(this);
     this.#back.connections.add(this);
@@ -45,7 +44,7 @@ class Transfer implements Connection {
   }
 
   /** Returns true if one of the two ends belongs to this transport. */
-  touches(transport: SimTransport): boolean {
+  touches(transport: PeerPort): boolean {
     return this.#from === transport || this.#to === transport;
   }
 
@@ -159,23 +158,22 @@ class Transfer implements Connection {
     });
   }
 }
-export type { Transfer };
 
 /** Streams a snapshot in pieces. Resolves when the peer has stored it durably. */
 export async function sendSnapshot(
-  from: SimTransport,
+  network: SimNetwork,
+  from: PeerPort,
   { id, urls }: PeerAddress,
   offer: Message,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const { network } = from;
   const to = network.placeOf(urls[0] ?? '');
   const target = to === undefined ? undefined : network.listening(to);
   const forth = to === undefined ? undefined : network.path(from.place, to);
   await new Promise<void>((resolve) => network.queue.plan(forth?.delayUs() ?? 1, from.life, resolve));
-  const reachable = target?.life.alive === true && !forth!.blocked && from.means(target, id);
+  const reachable = target?.life.alive === true && !forth!.blocked && target.isMember(from.clusterId, id);
   if (!reachable) throw new Error(`member ${id} cannot be reached`);
-  const transfer = new Transfer(from, target);
+  const transfer = new Transfer(network, from, target);
   try {
     transfer.begin(offer);
     for await (const chunk of chunks) {

@@ -1,13 +1,10 @@
 import type { Log } from '../../base/log.ts';
-
-interface Notes {
-  note(who: string, what: () => string): void;
-}
+import type { Simulator } from './types.ts';
 
 /** Returns a Log that writes the lines of the code under test to the simulator's trace. */
-export function traceLog(sim: Notes, who: string, bindings: object = {}): Log {
+export function traceLog(sim: Pick<Simulator, 'trace'>, who: string, bindings: object = {}): Log {
   const write = (level: string) => (fields: object, message: string) =>
-    sim.note(who, () => `${level} ${message} ${textOf({ ...bindings, ...fields })}`);
+    sim.trace(who, () => `${level} ${message} ${textOf({ ...bindings, ...fields })}`);
   return {
     debug: write('debug'),
     info: write('info'),
