@@ -6,8 +6,8 @@ import { startLeaderElection } from './leader-election.ts';
 import type { LeaderElector } from './leader-election.ts';
 import { leases } from './resources.ts';
 import { eventually } from '../testing/eventually.ts';
-import { FakeApiServer, FakeStatus } from './testing/fake-api-server.ts';
-import { FakeStore } from './testing/fake-store.ts';
+import { FakeApiServer } from './testing/fake-api-server.ts';
+import { FakeStatus, FakeStore } from './testing/fake-store.ts';
 import type { KubeClient } from './types.ts';
 import type { Lease } from '../api/types/coordination-v1.ts';
 

@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import t from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { pods } from '../../client/resources.ts';
-import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 

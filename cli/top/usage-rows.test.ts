@@ -1,7 +1,8 @@
 import t from 'tap';
 import { sparkLine, usageRows } from './usage-rows.ts';
 import { nodes } from '../../client/resources.ts';
-import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { top } from './top.ts';
 
 const series = (node: string, pod: string, container: string, cpuCores: (number | null)[]) => ({

@@ -7,7 +7,7 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { apiVersionOf } from '../resources.ts';
 import type { KubeObject, ResourceRef } from '../types.ts';
-import { FakeStore } from './fake-store.ts';
+import { FakeStatus, FakeStore } from './fake-store.ts';
 
 interface Request {
   readonly method: string;
@@ -18,16 +18,6 @@ interface Request {
   readonly query: URLSearchParams;
   readonly contentType: string;
   readonly body: unknown;
-}
-
-export class FakeStatus extends Error {
-  readonly code: number;
-  readonly reason: string;
-  constructor(code: number, reason: string, message: string) {
-    super(message);
-    this.code = code;
-    this.reason = reason;
-  }
 }
 
 /** Lets a test refuse requests: return the error to respond with, or undefined to let the request through. */

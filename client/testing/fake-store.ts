@@ -4,7 +4,16 @@ import { patched } from '../../api/patch/apply-patch.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import type { KubeObject, ResourceRef } from '../types.ts';
 import { apiVersionOf } from '../resources.ts';
-import { FakeStatus } from './fake-api-server.ts';
+
+export class FakeStatus extends Error {
+  readonly code: number;
+  readonly reason: string;
+  constructor(code: number, reason: string, message: string) {
+    super(message);
+    this.code = code;
+    this.reason = reason;
+  }
+}
 
 export interface FakeEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';

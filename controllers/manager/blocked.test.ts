@@ -4,7 +4,7 @@ import { localProvisioner, volumesFolderAnnotation } from '../../api/volumes/loc
 import { selectedNode, storageProvisioner } from '../../api/volumes/binding.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
-import { FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { controllerOf } from '../../client/types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster, template } from './testing/cluster.ts';

@@ -23,7 +23,7 @@ import {
   resourceClaims,
 } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { startCluster } from './testing/cluster.ts';
 import type { ControllerManagerOptions } from './controller-manager.ts';
 

@@ -4,7 +4,7 @@ import { bindCompleted, selectedNode } from '../../api/volumes/binding.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import { node, scheduledCluster as cluster } from './testing/scheduled-cluster.ts';
 

@@ -3,7 +3,8 @@ import type { Test } from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { configMaps } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { followList } from './follow-list.ts';
 import { TableList } from './table-list.ts';
 

@@ -11,7 +11,7 @@ import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { within } from '../../testing/within.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import { FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { createCriClient } from '../cri/client.ts';
 import { ProbeManager } from './probes/probe-manager.ts';
 import { startNode } from './testing/node.ts';

@@ -12,7 +12,7 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 

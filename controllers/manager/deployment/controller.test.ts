@@ -5,7 +5,7 @@ import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { deployments, pods, replicaSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startCluster, template, web } from '../testing/cluster.ts';
 import { newReplicaSet, revisionOf } from './revisions.ts';
 

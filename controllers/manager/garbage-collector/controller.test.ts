@@ -3,7 +3,7 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { clusterRoles, configMaps, events, namespaces, secrets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import type { Intercept } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 

@@ -3,7 +3,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/types
 import { sleep } from '../../../base/clock.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startCluster } from '../testing/cluster.ts';
 
 void t.test('a claim is bound despite a conflict, and again after its volume has lost the claimRef', async (test) => {

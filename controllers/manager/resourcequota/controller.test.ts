@@ -3,7 +3,7 @@ import type { ResourceQuota } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { pods, resourceQuotas } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startCluster } from '../testing/cluster.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { CountedResources } from './counted-resources.ts';

@@ -3,7 +3,7 @@ import type { ControllerRevision, StatefulSet } from '../../../api/types/apps-v1
 import { sleep } from '../../../base/clock.ts';
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
 void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, and scales down', async (test) => {

@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { deviceClasses, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { scheduledCluster } from '../testing/scheduled-cluster.ts';
 

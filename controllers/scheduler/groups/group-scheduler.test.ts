@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import * as refs from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { startScheduler } from '../scheduler.ts';
 import { node, scheduledCluster } from '../testing/scheduled-cluster.ts';
 

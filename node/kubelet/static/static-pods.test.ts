@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { nodes, pods } from '../../../client/resources.ts';
-import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { localSettings } from '../configuration/fields.ts';
