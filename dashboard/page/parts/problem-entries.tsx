@@ -1,14 +1,25 @@
 import { useSignal } from '@preact/signals';
+import type { ComponentType } from 'preact';
 import type { Problem } from '../../../diagnosis/model/problems.ts';
 import { replicaKind } from '../../../diagnosis/model/replica-problems.ts';
 import { kindNamed } from '../kinds.ts';
-import { later } from '../later.tsx';
 import { Age } from './age.tsx';
 import { Mark } from './mark.tsx';
 
-const EvidenceOf = later(async () => (await import('../later-views.ts')).EvidenceOf);
+/** Shows the cause of a problem. The caller supplies it, because the first page loads its code lazily. */
+type Cause = ComponentType<{ problem: Problem }>;
 
-function Entry({ problem, isOpen, toggle }: { problem: Problem; isOpen: boolean; toggle: () => void }) {
+function Entry({
+  problem,
+  isOpen,
+  toggle,
+  Cause,
+}: {
+  problem: Problem;
+  isOpen: boolean;
+  toggle: () => void;
+  Cause: Cause;
+}) {
   const { subject, cause, since, pods } = problem;
   const id = `evidence-${subject.uid}-${cause.id}`.replaceAll(/[^\w-]/g, '_');
   return (
@@ -27,13 +38,13 @@ function Entry({ problem, isOpen, toggle }: { problem: Problem; isOpen: boolean;
           {since !== '' && <Age since={since} />}
         </button>
       </h2>
-      <div id={id}>{isOpen && <EvidenceOf problem={problem} />}</div>
+      <div id={id}>{isOpen && <Cause problem={problem} />}</div>
     </li>
   );
 }
 
 /** Problems as sentences. A click shows the cause of one. */
-export function ProblemEntries({ problems }: { problems: readonly Problem[] }) {
+export function ProblemEntries({ problems, Cause }: { problems: readonly Problem[]; Cause: Cause }) {
   const open = useSignal('');
   return (
     <ol>
@@ -41,6 +52,7 @@ export function ProblemEntries({ problems }: { problems: readonly Problem[] }) {
         <Entry
           key={problem.id}
           problem={problem}
+          Cause={Cause}
           isOpen={open.value === problem.id}
           toggle={() => (open.value = open.value === problem.id ? '' : problem.id)}
         />

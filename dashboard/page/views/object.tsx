@@ -7,6 +7,7 @@ import { welcome } from '../live.ts';
 import { Actions } from '../parts/actions.tsx';
 import { Age } from '../parts/age.tsx';
 import { EventList } from '../parts/event-list.tsx';
+import { EvidenceOf } from '../parts/evidence.tsx';
 import { Mark, isDone } from '../parts/mark.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { Related } from '../parts/related.tsx';
@@ -92,7 +93,7 @@ function Overview({ view }: { view: View }) {
   );
   return (
     <div class="overview">
-      {own.length > 0 && <ProblemEntries problems={own} />}
+      {own.length > 0 && <ProblemEntries problems={own} Cause={EvidenceOf} />}
       {link !== undefined && moment.value === '' && (view.hasLogs || link.kind === 'nodes') && <Use of={link} />}
       <Facts view={view} />
       {view.tables.map((table) => (

@@ -2,9 +2,12 @@ import { counted } from '../../../base/text/counted.ts';
 import { countText } from '../../model/count-text.ts';
 import type { ProblemList } from '../../model/problem-list.ts';
 import { isFault } from '../../../diagnosis/model/problems.ts';
+import { later } from '../later.tsx';
 import { isLive } from '../outage.ts';
 import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
+
+const EvidenceOf = later(async () => (await import('../later-views.ts')).EvidenceOf);
 
 /** Returns the text beside the title. It reports no object as healthy before the proxy has checked it. */
 const summary = ({ problems: all, isReady, pods, objects, unchecked }: ProblemList): string => {
@@ -38,11 +41,11 @@ export function ProblemsView() {
       {list?.onlyNamespace !== undefined && list.unchecked === undefined && (
         <p class="quiet edge">You may only see the pods of the namespace {list.onlyNamespace}.</p>
       )}
-      {list && <ProblemEntries problems={list.problems.filter(isFault)} />}
+      {list && <ProblemEntries problems={list.problems.filter(isFault)} Cause={EvidenceOf} />}
       {notes.length > 0 && (
         <>
           <p class="quiet edge">Probably intended, or only a guess</p>
-          <ProblemEntries problems={notes} />
+          <ProblemEntries problems={notes} Cause={EvidenceOf} />
         </>
       )}
       {list !== undefined && list.more > 0 && <p class="quiet edge">and {list.more} more</p>}
