@@ -17,14 +17,14 @@ void t.test('cyclesOf finds the strongly connected components of a graph', (t) =
   t.end();
 });
 
-void t.test('fileCycles counts type imports, but not import()', (t) => {
+void t.test('fileCycles counts type imports and import()', (t) => {
   const back = of('x/b.ts', "import { a } from './a.ts';");
   const circle = [['x/a.ts', 'x/b.ts']];
   t.strictSame(fileCycles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
   t.strictSame(fileCycles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
   t.strictSame(fileCycles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
   t.strictSame(fileCycles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), circle);
-  t.strictSame(fileCycles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), circle);
   t.end();
 });
 

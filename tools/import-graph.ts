@@ -8,8 +8,6 @@ export interface Import {
   readonly specifier: string;
   /** the path of the imported file; undefined for a package */
   readonly target: string | undefined;
-  /** true for a dynamic `import()` */
-  readonly isLazy: boolean;
 }
 
 /** True for tests and test helpers. They may import from any part of the project, to test several parts together. */
@@ -30,7 +28,7 @@ export function importsOf(file: string, text = readFileSync(file, 'utf8')): Impo
   return [...text.matchAll(importPattern)].map(([, , specifier = '', dynamic]) => {
     const path = dynamic ?? specifier;
     const target = /^\.\.?\//.test(path) ? normalize(join(dirname(file), path)) : undefined;
-    return { file, specifier: path, target, isLazy: dynamic !== undefined };
+    return { file, specifier: path, target };
   });
 }
 
@@ -71,10 +69,10 @@ function addEdge(graph: Map<string, Set<string>>, from: string, to: string): voi
   graph.set(from, (graph.get(from) ?? new Set()).add(to));
 }
 
-/** Import cycles between files, including type imports. */
+/** Import cycles between files, including type imports and `import()`. */
 export function fileCycles(imports: readonly Import[]): string[][] {
   const graph = new Map<string, Set<string>>();
-  for (const { file, target, isLazy } of imports) if (!isLazy && target !== undefined) addEdge(graph, file, target);
+  for (const { file, target } of imports) if (target !== undefined) addEdge(graph, file, target);
   return cyclesOf(graph);
 }
 

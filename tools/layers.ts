@@ -69,7 +69,7 @@ function documentationProblems(): string[] {
 
 function cycleProblems(imports: readonly Import[]): string[] {
   const problems = fileCycles(imports).map((files) => `these files import each other: ${files.join(', ')}`);
-  for (const [parent, folderGroups] of folderCycles(imports)) {
+  for (const [parent, folderGroups] of folderCycles(imports.filter(({ file }) => !isTestFile(file)))) {
     for (const cycle of folderGroups) {
       problems.push(`folders of ${parent || 'the project'}/ import each other in a cycle: ${cycle.join(', ')}`);
     }
@@ -83,7 +83,7 @@ const problems = imports.flatMap((found) => {
   const problem = problemOf(found);
   return problem === undefined ? [] : `${found.file}: ${problem}`;
 });
-problems.push(...cycleProblems(imports.filter(({ file }) => !isTestFile(file))), ...documentationProblems());
+problems.push(...cycleProblems(imports), ...documentationProblems());
 for (const problem of problems) console.error(problem);
 console.log(`layers: ${files.length} files, ${problems.length} problems`);
 process.exitCode = problems.length > 0 ? 1 : 0;
