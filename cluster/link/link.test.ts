@@ -1,3 +1,4 @@
+import { ifError } from 'node:assert';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
@@ -5,6 +6,7 @@ import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { type Machines, haltOf, ownMachine, tableFileOf, withOnlyOwnReplicas } from '../state/config/machine-table.ts';
@@ -37,6 +39,7 @@ async function threeLinks(t: Test) {
   }));
   const table = { id: newSecret(), version: 1, machines, removed: [] };
   const strangers: unknown[] = [];
+  const warnings: string[] = [];
   const links: Link[] = [];
   /** Starts a link with the key of machine `i`. */
   const start = async (i: number, name: string, more: Partial<LinkOptions> = {}): Promise<Link> => {
@@ -48,7 +51,7 @@ async function threeLinks(t: Test) {
       identity: identities[i]!,
       table: { ...table, own: machines[i]!.key },
       silentMs: 2000,
-      log: silentLog,
+      log: { ...silentLog, warn: (_, message) => void warnings.push(message) },
       serve(socket, from, { service }) {
         if (service === 'echo') socket.pipe(socket);
         else void answerCall(socket, () => `${from.name} asked ${name}`);
@@ -65,7 +68,7 @@ async function threeLinks(t: Test) {
   await eventually('all are connected', () => links.every((link) => machines.every((each) => link.isUp(each))), waitMs);
   const [a, b, c] = links as [Link, Link, Link];
   const dialA = (i: number) => dialMachine(identities[i]!, machines[0]!.key, a.addresses[0]!, waitMs);
-  return { a, b, c, table, machines, strangers, folder, dialA, identities, start };
+  return { a, b, c, table, machines, strangers, warnings, folder, dialA, identities, start };
 }
 
 void t.test('machines find each other through a third machine, and open streams in both directions', async (t) => {
@@ -93,11 +96,11 @@ void t.test('streams of a pool reuse one connection, no matter how they end', as
   const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
   const echo = await listening(t, (socket) => socket.pipe(socket));
   const rude = await listening(t, (socket) => socket.resetAndDestroy());
-  const far = await listening(t, (connection) => servePool(connection, dial));
+  const far = await listening(t, (connection) => servePool(connection, dial, ifError));
   let dials = 0;
   let target = 0;
   let passed = Promise.resolve();
-  const pool = new StreamPool(() => Promise.resolve((dials++, dial(far))));
+  const pool = new StreamPool(() => Promise.resolve((dials++, dial(far))), ifError);
   t.teardown(() => pool.close());
   const near = await listening(t, (client) => (passed = pool.pass(client, String(target))));
   const bytes = Buffer.alloc(3_000_000, 'pool');
@@ -219,9 +222,52 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
 void t.test('a pool passes on an EOF that arrives before its connection is ready', async (t) => {
   const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
   const target = await listening(t, (socket) => socket.resume().once('end', () => socket.end('bye')));
-  const far = await listening(t, (connection) => servePool(connection, dial));
-  const pool = new StreamPool(() => Promise.resolve(dial(far)));
+  const far = await listening(t, (connection) => servePool(connection, dial, ifError));
+  const pool = new StreamPool(() => Promise.resolve(dial(far)), ifError);
   t.teardown(() => pool.close());
   const near = await listening(t, (client) => client.once('end', () => void pool.pass(client, String(target))));
   t.equal(String(await buffer(dial(near).end())), 'bye');
+});
+
+void t.test('an invalid first message is logged with its reason, but only if a known machine sends it', async (t) => {
+  const { warnings, dialA } = await threeLinks(t);
+  const send = async (from: number, bytes: Buffer) => text((await dialA(from)).end(bytes)).catch(() => '');
+  await send(3, Buffer.alloc(4)); // a stranger
+  await send(1, Buffer.alloc(2)); // the connection ends within a message
+  await send(2, Buffer.alloc(4));
+  t.strictSame(
+    warnings.filter((line) => line.startsWith('closed')),
+    ['closed a connection with machine c: a message of 0 bytes is not allowed'],
+  );
+});
+
+void t.test('both sides of a pool report an invalid frame or message once, but not an ended connection', async (t) => {
+  const faults: string[] = [];
+  const onFault = (error: unknown) => void faults.push(messageOf(error));
+  const dial = (port: unknown) => connect({ host, port: Number(port) }).on('error', () => {});
+  const badFrame = Buffer.from('fffffffe00000000', 'hex');
+  const frameFault = 'a frame of -2 bytes is not allowed';
+  const echo = await listening(t, (socket) => socket.pipe(socket));
+  const far = await listening(t, (connection) => servePool(connection, dial, onFault));
+  const cases: [title: string, isStreamOpen: boolean, bytes: Buffer, faults: string[]][] = [
+    ['an end between streams', false, Buffer.alloc(0), []],
+    ['an end within a frame', true, Buffer.alloc(2), []],
+    ['an invalid message', false, Buffer.alloc(4), ['a message of 0 bytes is not allowed']],
+    ['an invalid frame', true, badFrame, [frameFault]],
+  ];
+  for (const [title, isStreamOpen, bytes, expected] of cases) {
+    const connection = dial(far);
+    if (isStreamOpen) sendMessage(connection, { name: echo });
+    await text(connection.end(bytes)).catch(() => '');
+    t.strictSame(faults.splice(0), expected, title);
+  }
+
+  const garbling = await listening(t, (connection) =>
+    connection
+      .on('error', () => {})
+      .resume()
+      .end(badFrame),
+  );
+  await new StreamPool(() => Promise.resolve(dial(garbling)), onFault).pass(dial(echo), 'any');
+  t.strictSame(faults, [frameFault], 'an invalid frame from the server');
 });

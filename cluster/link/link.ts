@@ -115,6 +115,7 @@ export class Link {
       port: this.#file.port,
       isKnown: (key) => this.#remotes.has(key),
       accept: (socket, key, opening) => this.#accept(socket, key, opening),
+      onFault: (key, error) => this.logFault({ key }, error),
     });
     this.learn([]);
     this.#followTable();
@@ -161,6 +162,12 @@ export class Link {
   /** Returns the local and the remote address of the newest connection to a machine, if there has been one. */
   pathTo({ key }: Machine): string[] {
     return this.#remotes.get(key)?.path.split(' ').filter(Boolean) ?? [];
+  }
+
+  /** Logs why this side has closed a connection with a machine, such as for an invalid message. */
+  logFault({ key }: Pick<Machine, 'key'>, error: unknown): void {
+    const name = this.#table.machines.find((machine) => machine.key === key)?.name ?? key;
+    this.#options.log.warn({ machine: name }, `closed a connection with machine ${name}: ${messageOf(error)}`);
   }
 
   /** Opens a stream to a service of another machine. */

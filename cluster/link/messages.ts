@@ -7,6 +7,13 @@ export const messageBytesMax = 1024 * 1024;
 /** The size limit for the first message from a peer whose public key is not in the table of machines. */
 export const unknownPeerBytesMax = 8 * 1024;
 
+/** A read found the connection closed. Every other error of a read is about the message. */
+export class ConnectionEndedError extends Error {
+  constructor() {
+    super('the connection has ended');
+  }
+}
+
 export function sendMessage(socket: Duplex, message: object): void {
   const json = Buffer.from(JSON.stringify(message));
   const length = Buffer.alloc(4);
@@ -21,7 +28,7 @@ export function readBytes(socket: Duplex, count: number): Promise<Buffer> {
       if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
       socket.off('readable', tryRead).off('end', tryRead).off('close', tryRead);
       if (bytes?.length === count) resolve(bytes);
-      else reject(new Error('the connection has ended'));
+      else reject(new ConnectionEndedError());
     };
     socket.on('readable', tryRead).on('end', tryRead).on('close', tryRead);
     tryRead();

@@ -8,7 +8,7 @@ import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keyOfRemote } from './identity.ts';
 import type { Identity } from './identity.ts';
-import { messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
+import { ConnectionEndedError, messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
 
 const ALPNProtocols = ['kuorum-link/1'];
 /** The time limit for the handshake and the first message together. */
@@ -35,6 +35,8 @@ export interface PortOptions {
   isKnown(key: string): boolean;
   /** called for each new connection, once its first message has arrived */
   accept(socket: TLSSocket, key: string, opening: Record<string, unknown>): void;
+  /** called if a known machine's first message is invalid. Never called for strangers, who could flood the log */
+  onFault?(key: string, error: unknown): void;
 }
 
 export interface Port {
@@ -59,9 +61,14 @@ export async function openPort(options: PortOptions): Promise<Port> {
     if (key === '') return void socket.destroy();
     const isKnown = options.isKnown(key);
     if (isKnown) unverified.delete(origin);
-    const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : unknownPeerBytesMax);
-    entry?.cancel();
-    options.accept(socket, key, opening);
+    try {
+      const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : unknownPeerBytesMax);
+      entry?.cancel();
+      options.accept(socket, key, opening);
+    } catch (error) {
+      if (isKnown && !(error instanceof ConnectionEndedError)) options.onFault?.(key, error);
+      throw error;
+    }
   };
   const tls = {
     ...options.identity.pair,

@@ -6,11 +6,14 @@
  *     {name} (client only)  ──▶  length and bytes, …  ──▶  0 at its socket's EOF  ──▶  -1 when its socket has closed
  */
 import type { Socket } from 'node:net';
-import { messageBytesMax, readBytes, readMessage, sendMessage } from './messages.ts';
+import { ConnectionEndedError, messageBytesMax, readBytes, readMessage, sendMessage } from './messages.ts';
 
 const idleMax = 16;
 const endMark = 0;
 const closeMark = -1;
+
+/** Receives the error for which this side closes a connection, such as an invalid frame. */
+type OnFault = (error: unknown) => void;
 
 function framed(mark: number, bytes: Buffer = Buffer.alloc(0)): Buffer {
   const frame = Buffer.concat([Buffer.alloc(4), bytes]);
@@ -28,7 +31,7 @@ const drained = (socket: Socket): Promise<void> =>
  * Relays bytes between `socket` and `connection` with backpressure, until `socket` and its counterpart on the other
  * machine have closed. If the connection is still open after that, it can carry another stream.
  */
-async function carry(connection: Socket, socket: Socket): Promise<void> {
+async function carry(connection: Socket, socket: Socket, onFault: OnFault): Promise<void> {
   const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);
   const abort = (): void => void socket.destroy();
   connection.once('close', abort);
@@ -43,14 +46,15 @@ async function carry(connection: Socket, socket: Socket): Promise<void> {
   const told = closed.then(() => send(framed(closeMark)));
   try {
     for (let mark; (mark = (await readBytes(connection, 4)).readInt32BE()) !== closeMark;) {
-      if (mark < 0 || mark > messageBytesMax) throw new Error('the frame is invalid');
+      if (mark < 0 || mark > messageBytesMax) throw new Error(`a frame of ${mark} bytes is not allowed`);
       const bytes = mark === endMark ? undefined : await readBytes(connection, mark);
       if (bytes === undefined) socket.end();
       else if (socket.writable && !socket.write(bytes)) await drained(socket);
     }
     if (socket.connecting && socket.writableLength === 0) abort();
     else socket.destroySoon();
-  } catch {
+  } catch (error) {
+    if (!(error instanceof ConnectionEndedError)) onFault(error);
     connection.destroy();
     abort();
   }
@@ -60,11 +64,13 @@ async function carry(connection: Socket, socket: Socket): Promise<void> {
 
 export class StreamPool {
   readonly #dial: () => Promise<Socket>;
+  readonly #onFault: OnFault;
   #idle: Socket[] = [];
   #isClosed = false;
 
-  constructor(dial: () => Promise<Socket>) {
+  constructor(dial: () => Promise<Socket>, onFault: OnFault) {
     this.#dial = dial;
+    this.#onFault = onFault;
   }
 
   /**
@@ -76,7 +82,7 @@ export class StreamPool {
     const connection = this.#idle.pop() ?? (await this.#connect().catch(() => undefined));
     if (connection === undefined) return void client.destroy();
     sendMessage(connection, { name });
-    await carry(connection, client);
+    await carry(connection, client, this.#onFault);
     if (this.#isClosed || this.#idle.length >= idleMax) connection.destroy();
     else this.#idle.push(connection);
   }
@@ -97,11 +103,19 @@ export class StreamPool {
  * The server side of a StreamPool's connection. `connect` opens the target that each stream names. It returns undefined
  * if the calling machine is not allowed to use that target.
  */
-export async function servePool(connection: Socket, connect: (name: unknown) => Socket | undefined): Promise<void> {
+export async function servePool(
+  connection: Socket,
+  connect: (name: unknown) => Socket | undefined,
+  onFault: OnFault,
+): Promise<void> {
   try {
-    for (let socket; (socket = connect((await readMessage(connection))['name']));) await carry(connection, socket);
-  } catch {
-    // the connection has ended
+    while (!connection.destroyed) {
+      const socket = connect((await readMessage(connection))['name']);
+      if (socket === undefined) break;
+      await carry(connection, socket, onFault);
+    }
+  } catch (error) {
+    if (!(error instanceof ConnectionEndedError)) onFault(error);
   }
   connection.destroy();
 }

@@ -107,7 +107,8 @@ export class Mirror {
   }
 
   #poolOf(machine: Machine): StreamPool {
-    const pool = this.#pools.get(machine.key) ?? new StreamPool(() => this.#link.open(machine, { service: 'mirror' }));
+    const dial = (): Promise<Socket> => this.#link.open(machine, { service: 'mirror' });
+    const pool = this.#pools.get(machine.key) ?? new StreamPool(dial, (error) => this.#link.logFault(machine, error));
     this.#pools.set(machine.key, pool);
     return pool;
   }

@@ -50,12 +50,14 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
     (work: (from: Machine, opening: OpeningMessage) => unknown): Service =>
     (socket, from, opening) =>
       void answerCall(socket, () => work(from, opening));
-  const mirror: Service = (socket, from) =>
-    void servePool(socket, (name) => {
+  const mirror: Service = (socket, from) => {
+    const connect = (name: unknown): Socket | undefined => {
       const own = ownMachine(link.table);
       const found = own && mirroredOf(layout(), own, from).find((each) => each.name === name);
       return found && connectTo(socketOfNode(layout(), found.name) ?? found.at);
-    });
+    };
+    void servePool(socket, connect, (error) => link.logFault(from, error));
+  };
   return new Map(
     Object.entries<Service>({
       mirror,
