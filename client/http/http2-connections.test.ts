@@ -7,7 +7,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
-import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { NotSentError } from './http-exchange.ts';
 import { Http2Connections } from './http2-connections.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
@@ -17,9 +17,8 @@ type OnStream = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpH
 
 /** Starts a server that allows `streamsMax` concurrent requests per connection, and a client for it. */
 async function start(test: Test, streamsMax: number, onStream: OnStream) {
-  const ca = await createCa('test', 1);
-  const names = ['127.0.0.1'];
-  const tls = await issueCertificate(ca, { commonName: 'server', names, usages: ['server'] }, 1);
+  const ca = await TestCa.make();
+  const tls = await ca.issue('CN=server');
   const server: Http2SecureServer = createSecureServer({ ...tls, settings: { maxConcurrentStreams: streamsMax } });
   const sessions: ServerHttp2Session[] = [];
   server.on('session', (session) => sessions.push(session));

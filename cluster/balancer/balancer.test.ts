@@ -12,11 +12,11 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { silentLog } from '../../base/log.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { createCa, issueCertificate } from '../state/pki/certificate.ts';
 import { startBalancer } from './balancer.ts';
 
 const timeoutMs = 60_000;
@@ -26,8 +26,8 @@ const folder = mkdtempSync(join(tmpdir(), 'kuorum-front-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 /** servers stay busy until this file exists */
 const enough = join(folder, 'enough');
-const ca = await createCa('front-test', 1);
-const tls = await issueCertificate(ca, { commonName: 'server', names: ['127.0.0.1'], usages: ['server'] }, 1);
+const ca = await TestCa.make();
+const tls = await ca.issue('CN=server');
 
 interface Server {
   readonly port: number;

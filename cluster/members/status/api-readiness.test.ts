@@ -3,16 +3,14 @@ import { createServer } from 'node:https';
 import type { ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
-import { createCa, issueCertificate } from '../../state/pki/certificate.ts';
 import { apiReadiness } from './api-readiness.ts';
+import { TestCa } from '../../../testing/certificates.ts';
 
 type Respond = (response: ServerResponse) => unknown;
 
 void t.test('apiReadiness gives one line for each kind of response, including a truncated one', async (t) => {
-  const ca = await createCa('ca', 1);
-  const server = createServer(
-    await issueCertificate(ca, { commonName: 'a', usages: ['server'], names: ['127.0.0.1'] }, 1),
-  );
+  const ca = await TestCa.make();
+  const server = createServer(await ca.issue('CN=a'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.teardown(() => server.close().closeAllConnections());
   const layout = { pkiDir: t.testdir({ 'ca.crt': ca.cert }) };

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { KeyObject, X509Certificate, webcrypto } from 'node:crypto';
 import t from 'tap';
+import { TestCa } from '../../../testing/certificates.ts';
 import { signCertificate } from './sign-certificate.ts';
 
 void t.test('OpenSSL finds the issuer of a certificate, whatever key identifier the CA has', async (t) => {
@@ -29,13 +30,12 @@ void t.test('OpenSSL finds the issuer of a certificate, whatever key identifier 
 void t.test('alternative names are critical only in a certificate without a subject', async (t) => {
   const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
-  const key = String(KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }));
-  const ca = await x509.X509CertificateGenerator.createSelfSigned({ name: 'CN=ca', keys, signingAlgorithm });
+  const ca = await TestCa.make();
   const extensions = [new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: 'a.example' }])];
   for (const name of ['', 'CN=u']) {
     const request = await x509.Pkcs10CertificateRequestGenerator.create({ name, keys, signingAlgorithm, extensions });
     const order = { request, usages: ['client auth'], seconds: 600, nowMs: Date.now() };
-    const pem = await signCertificate({ cert: ca.toString('pem'), key }, order);
+    const pem = await signCertificate(await ca.own(), order);
     t.equal(new X509Certificate(pem).subjectAltName, 'DNS:a.example');
     t.equal(new x509.X509Certificate(pem).getExtension('2.5.29.17')?.critical, name === '');
   }

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import t from 'tap';
 import type { Test } from 'tap';
-import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
 import { digestOf } from '../digest.ts';
 import { ImageStore } from '../image-store.ts';
 import { makeImage } from '../testing/images.ts';
@@ -10,6 +9,7 @@ import { startRegistry } from '../testing/registry.ts';
 import type { TestRegistry } from '../testing/registry.ts';
 import { trustedAuthorities } from './authorities.ts';
 import { download } from './download.ts';
+import { TestCa } from '../../../testing/certificates.ts';
 
 const image = makeImage([['app']]);
 
@@ -56,8 +56,8 @@ void t.test('the target of a redirect is sent its own token, and not the pull’
 });
 
 void t.test('a registry’s certificate chain may end at a trusted certificate that is not a root CA', async (t) => {
-  const subject = { commonName: 'registry', names: ['127.0.0.1'], usages: ['server'] } as const;
-  const pair = await issueCertificate(await createCa('company', 2), subject, 1);
+  const ca = await TestCa.make();
+  const pair = await ca.issue('CN=registry');
   const { host } = await registryWithImage(t, pair);
   const server = `server = "https://${host}"\n`;
   const root = t.testdir({
