@@ -39,6 +39,7 @@ export class LoggedProcess {
 
   readonly log = (): string => this.#log;
   readonly isAlive = (): boolean => this.#child.exitCode === null && this.#child.signalCode === null;
+  readonly exitCode = (): number | null => this.#child.exitCode;
   readonly kill = (signal: NodeJS.Signals): void => void this.#child.kill(signal);
 
   readonly stop = (): Promise<void> => {

@@ -1,7 +1,6 @@
 /**
  * `kuorum etcd` as an administrator uses it: certificate rotation, and etcdctl's commands for the whole cluster.
  */
-import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +10,8 @@ import { readSettings } from '../../cli/etcd/read-settings.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { execute, freePortBlock, kuorum, startKuorum } from '../../testing/local-cluster.ts';
+import { execute, freePortBlock, kuorum } from '../../testing/local-cluster.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
@@ -240,14 +240,10 @@ client-transport-security:
   auto-tls: true
 `,
     );
-    const run = (): { child: ChildProcess; ended: Promise<unknown> } => {
-      const child = startKuorum(['etcd', '--config-file', file, '--name', 'not-looked-at']);
-      const ended = new Promise((resolve) => child.once('exit', resolve));
-      t.teardown(() => {
-        child.kill('SIGKILL');
-        return ended;
-      });
-      return { child, ended };
+    const run = (): LoggedProcess => {
+      const member = new LoggedProcess('kuorum', ['etcd', '--config-file', file, '--name', 'not-looked-at']);
+      t.teardown(member.stop);
+      return member;
     };
     const etcdctl = (...args: string[]): Promise<Outcome> =>
       runner({ ETCDCTL_ENDPOINTS: client })(
@@ -265,8 +261,7 @@ client-transport-security:
       'the WAL is in the configured folder',
     );
     t.match(readFileSync(folder.at('log'), 'utf8'), /using the configuration file/);
-    first.child.kill('SIGKILL');
-    await first.ended;
+    await first.stop();
     run();
     await eventually('the data survives the restart', async () => (await etcdctl('get', 'k')).stdout === 'k\nkept\n');
   },

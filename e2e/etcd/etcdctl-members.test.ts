@@ -1,48 +1,31 @@
-import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
-import { execute, freePortBlock, startKuorum } from '../../testing/local-cluster.ts';
+import { execute, freePortBlock } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = '/usr/bin/etcdctl';
 const skip = !existsSync(program) && 'etcdctl is not installed';
 
-interface Running {
-  readonly child: ChildProcess;
-  readonly output: () => string;
-  readonly ended: Promise<number | null>;
-}
-
-function start(args: readonly string[]): Running {
-  const child = startKuorum(['etcd', ...args]);
-  let text = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-  }
-  // `close` fires only after all output was read
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-  return { child, output: () => text, ended };
-}
-
 void t.test('etcdctl adds, promotes and removes members as in its documentation', { skip }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-members-'));
   const base = await freePortBlock(3);
-  const running: Running[] = [];
+  const running: LoggedProcess[] = [];
   t.teardown(async () => {
-    for (const { child } of running) child.kill('SIGKILL');
-    await Promise.all(running.map(({ ended }) => ended));
+    await Promise.all(running.map(({ stop }) => stop()));
     rmSync(folder, { recursive: true, force: true });
   });
   const client = (n: number): string => `127.0.0.1:${base + 10 * n}`;
   const peer = (n: number): string => `http://127.0.0.1:${base + 10 * n + 1}`;
-  const member = (n: number, ...more: string[]): Running => {
+  const member = (n: number, ...more: string[]): LoggedProcess => {
     const urls = ['--listen-client-urls', '--advertise-client-urls'].flatMap((flag) => [flag, `http://${client(n)}`]);
     const peers = ['--listen-peer-urls', '--initial-advertise-peer-urls'].flatMap((flag) => [flag, peer(n)]);
-    const one = start(['--name', `m${n}`, '--data-dir', join(folder, `m${n}`), ...urls, ...peers, ...more]);
+    const flags = ['--name', `m${n}`, '--data-dir', join(folder, `m${n}`), ...urls, ...peers, ...more];
+    const one = new LoggedProcess('kuorum', ['etcd', ...flags]);
     running.push(one);
     return one;
   };
@@ -56,7 +39,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   };
 
   const first = member(1);
-  await eventually('m1 answers', () => first.output().includes('ready to serve client requests'));
+  await eventually('m1 answers', () => first.log().includes('ready to serve client requests'));
   await etcdctl('put', 'k', 'v');
   const added = await etcdctl('member', 'add', 'm2', '--learner', `--peer-urls=${peer(2)}`);
   const id = /^Member\s+([0-9a-f]+) added (?:as learner )?to cluster\s+[0-9a-f]+$/m.exec(added)?.[1] ?? '';
@@ -89,7 +72,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     },
     120_000,
   ).catch((error: unknown) => {
-    t.comment(`m1 said: ${first.output().slice(-4000)}\nm2 said: ${second.output()}`);
+    t.comment(`m1 said: ${first.log().slice(-4000)}\nm2 said: ${second.log()}`);
     throw error;
   });
   // a member publishes its name and its URLs once it is up
@@ -107,12 +90,14 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     async () => (await run('member', 'remove', id)).stdout.includes(`${id} removed from cluster`),
     120_000,
   );
-  await eventually('m2 exits', () => second.child.exitCode !== null);
-  t.equal(await second.ended, 1, 'the removed member exits');
-  t.match(second.output(), /the member has been permanently removed from the cluster/);
+  await eventually('m2 exits', () => !second.isAlive());
+  await second.ended;
+  t.equal(second.exitCode(), 1, 'the removed member exits');
+  t.match(second.log(), /the member has been permanently removed from the cluster/);
   const again = member(2, '--initial-cluster-state', 'existing');
-  await eventually('m2 exits again', () => again.child.exitCode !== null);
-  t.equal(await again.ended, 1, 'the removed member does not start again');
-  t.match(again.output(), /kuorum: the member has been permanently removed from the cluster/);
+  await eventually('m2 exits again', () => !again.isAlive());
+  await again.ended;
+  t.equal(again.exitCode(), 1, 'the removed member does not start again');
+  t.match(again.log(), /kuorum: the member has been permanently removed from the cluster/);
   t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the remaining member continues alone');
 });

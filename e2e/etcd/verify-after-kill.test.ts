@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
-import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
+import { type EtcdProcessesOptions, startMember } from '../../testing/etcd-process.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -49,40 +50,16 @@ async function write(client: TestClient, writer: number, onWrite: () => void): P
   }
 }
 
-async function runAndKill(t: Test, dataDir: string, snapshotCount: number): Promise<void> {
-  const url = `http://127.0.0.1:${await freePort()}`;
-  const peer = 'http://localhost:2380';
-  const flags = {
-    'data-dir': dataDir,
-    'snapshot-count': String(snapshotCount),
-    'listen-client-urls': url,
-    'advertise-client-urls': url,
-    'listen-peer-urls': `http://127.0.0.1:${await freePort()}`,
-    'initial-advertise-peer-urls': peer,
-  };
-  const child = startKuorum(['etcd', ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)]);
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  t.teardown(() => {
-    child.kill('SIGKILL');
-    return ended;
-  });
-  let log = '';
-  await new Promise<void>((resolve, reject) => {
-    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      log = (log + text).slice(-10_000);
-      if (log.includes('ready to serve client requests')) resolve();
-    });
-    void ended.then(() => reject(new Error(log)));
-  });
-  const client = new TestClient(url);
+async function runAndKill(t: Test, options: Partial<EtcdProcessesOptions>): Promise<void> {
+  const member = await startMember(t, options);
+  const client = new TestClient(member.url);
   let written = 0;
   const kill = (): void => {
-    if (++written === writers * writesEach) child.kill('SIGKILL');
+    if (++written === writers * writesEach) member.kill('SIGKILL');
   };
   const ends = await Promise.allSettled(Array.from({ length: writers }, (_, writer) => write(client, writer, kill)));
   client.close();
-  child.kill('SIGKILL'); // in case all writers failed before `kill` sent the signal
-  await ended;
+  await member.stop(); // in case all writers failed before `kill` sent the signal
   t.ok(written >= writers * writesEach, `${written} writes; ${String((ends[0] as PromiseRejectedResult).reason)}`);
 }
 
@@ -90,8 +67,9 @@ void t.test('kuorum verify finds consistent data after each kill -9', async (t) 
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-verify-kill-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const dataDir = join(folder, 'm');
+  const existing = { name: 'm', peerUrl: `http://127.0.0.1:${await freePort()}`, dataDir };
   for (const snapshotCount of [10_000, 50, 50]) {
-    await runAndKill(t, dataDir, snapshotCount);
+    await runAndKill(t, { existing, flags: [`--snapshot-count=${snapshotCount}`] });
     const { code, stdout, stderr } = await kuorum(['verify', dataDir]);
     t.equal(code, 0, `${stdout}${stderr}`);
     t.match(stdout, /log against store: all \d+ entries replayed and compared[^]*sound/);
