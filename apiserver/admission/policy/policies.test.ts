@@ -1,12 +1,11 @@
 import t, { type Test } from 'tap';
-import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { startTestServer, type TestServer } from '../../../testing/api-server.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
+import { until } from '../testing/webhook-server.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const configMaps = '/api/v1/namespaces/default/configmaps';
-const seenTriesMax = 200;
 
 const rule = (resource: string, group = '', operations = ['CREATE', 'UPDATE']): object => ({
   apiGroups: [group],
@@ -47,15 +46,6 @@ const install = async (
   };
   const binding = await server.admin.request('POST', `${registration}/${lower}bindings`, { body: bound });
   if (binding.status !== 201) throw new Error(binding.text);
-};
-
-/** Repeats a request until it gets the expected response, because a policy applies only once the watch cache has it. */
-const until = async (ask: () => Promise<RestAnswer>, wanted: (answer: RestAnswer) => boolean): Promise<RestAnswer> => {
-  for (let tries = 0; ; tries++) {
-    const answer = await ask();
-    if (wanted(answer) || tries === seenTriesMax) return answer;
-    await sleep(10);
-  }
 };
 
 const withServer = async (t: Test, run: (server: TestServer) => Promise<void>): Promise<void> => {

@@ -2,15 +2,14 @@
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Test } from 'tap';
-import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../../../testing/api-server.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const configMaps = '/api/v1/namespaces/default/configmaps';
-const seenTriesMax = 200;
 
 interface Review {
   readonly apiVersion: string;
@@ -135,16 +134,12 @@ export const removeAll = async (setup: Setup): Promise<void> => {
   await until(() => configMapCreator(setup)('a'), isAsSent);
 };
 
-export const until = async (
-  ask: () => Promise<RestAnswer>,
-  wanted: (answer: RestAnswer) => boolean,
-): Promise<RestAnswer> => {
-  for (let tries = 0; ; tries++) {
+/** Repeats a request until the response is as wanted, because webhooks and policies apply after a short delay. */
+export const until = (ask: () => Promise<RestAnswer>, wanted: (answer: RestAnswer) => boolean): Promise<RestAnswer> =>
+  eventually(`a response satisfies ${String(wanted)}`, async () => {
     const answer = await ask();
-    if (wanted(answer) || tries === seenTriesMax) return answer;
-    await sleep(10);
-  }
-};
+    return wanted(answer) ? answer : undefined;
+  });
 
 const data = { a: 'b' };
 
