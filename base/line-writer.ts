@@ -1,5 +1,6 @@
 import { write, writeSync } from 'node:fs';
-import { sleep, systemClock } from './clock.ts';
+import { systemClock } from './clock.ts';
+import { pollUntil } from './time/poll-until.ts';
 import { reopenDeleted } from './files/reopen-deleted.ts';
 
 /** the maximum number of buffered characters; further lines are dropped */
@@ -41,8 +42,7 @@ export class LineWriter {
 
   /** Resolves once the lines are written, or writing has failed, or `timeoutMs` has passed. */
   async flush(timeoutMs: number): Promise<void> {
-    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
-    while (this.#isWriting && systemClock.monotonicMs() < deadlineMs) await sleep(1);
+    await pollUntil(() => !this.#isWriting, timeoutMs, 1);
   }
 
   /**

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../base/clock.ts';
+import { pollUntil } from '../base/time/poll-until.ts';
 
 const pollMs = 100;
 
@@ -11,18 +12,13 @@ export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
  * Polls `holds` until it returns true. Resolves with false if the time runs out or the signal aborts first. A thrown
  * error counts as false.
  */
-export async function until(
+export function until(
   holds: () => boolean | Promise<boolean>,
   timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const deadlineMs = systemClock.monotonicMs() + timeoutMs;
   const attempt = async (): Promise<boolean> => holds();
-  while (!(await attempt().catch(() => false))) {
-    if (systemClock.monotonicMs() >= deadlineMs || signal?.aborted) return false;
-    await pause(pollMs, signal);
-  }
-  return true;
+  return pollUntil(() => attempt().catch(() => false), timeoutMs, pollMs, { signal });
 }
 
 /** Formats milliseconds as seconds, such as `1.5 s`. */

@@ -2,6 +2,7 @@ import type { CustomResourceDefinition } from '../api/types/apiextensions-v1.ts'
 import { decodeResourceList } from '../client/resource-list.ts';
 import { isObject } from '../base/json-object.ts';
 import { sleep, systemClock } from '../base/clock.ts';
+import { pollUntil } from '../base/time/poll-until.ts';
 import { UserError } from '../base/user-error.ts';
 import { ifFound, isNotFound } from '../client/api-errors.ts';
 import { groupPath } from '../client/resources.ts';
@@ -61,12 +62,9 @@ async function untilServed(
 ): Promise<boolean> {
   const version = spec.versions.find(({ served }) => served);
   if (version === undefined) return true;
-  for (;;) {
-    const found = await findResource(client, `${spec.group}/${version.name}`, spec.names.kind);
-    if (found?.resource === spec.names.plural) return true;
-    if (systemClock.monotonicMs() >= deadlineMs) return false;
-    await sleep(pollMs);
-  }
+  const isServed = async (): Promise<boolean> =>
+    (await findResource(client, `${spec.group}/${version.name}`, spec.names.kind))?.resource === spec.names.plural;
+  return pollUntil(isServed, deadlineMs - systemClock.monotonicMs(), pollMs);
 }
 
 /** Drops server-set metadata, so that an object read from the API can be applied even if it has changed there since. */

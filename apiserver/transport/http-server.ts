@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.ts';
-import { sleep, systemClock } from '../../base/clock.ts';
+import { systemClock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
 import { limitHeldBytes } from '../../wire/http2/limit-held-bytes.ts';
 import { CertificateRenewal } from './certificate-renewal.ts';
@@ -119,8 +120,7 @@ export class HttpServer {
     const closed = this.#http1.close();
     this.#intake.stop();
     for (const requests of this.#http2) requests.leave();
-    const deadlineMs = systemClock.monotonicMs() + graceMs;
-    while (this.#sockets.size > 0 && systemClock.monotonicMs() < deadlineMs) await sleep(20);
+    await pollUntil(() => this.#sockets.size === 0, graceMs, 20);
     for (const socket of this.#sockets) socket.destroy();
     await closed;
     this.#stopChecking();

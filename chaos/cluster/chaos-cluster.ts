@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import {
@@ -294,13 +294,8 @@ export class ChaosCluster {
   }
 
   /** Resolves with true if the process ends within `timeoutMs`. */
-  async ended(name: string, timeoutMs: number): Promise<boolean> {
-    const deadline = systemClock.monotonicMs() + timeoutMs;
-    while (this.isRunning(name)) {
-      if (systemClock.monotonicMs() > deadline) return false;
-      await sleep(endPollMs);
-    }
-    return true;
+  ended(name: string, timeoutMs: number): Promise<boolean> {
+    return pollUntil(() => !this.isRunning(name), timeoutMs, endPollMs);
   }
 
   /** Returns the last lines that the component has logged since its latest start. */

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { print } from '../../base/print.ts';
@@ -171,11 +172,8 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
     otherMachines(layout.config.machines).flatMap(({ key, name }) =>
       answeringMachines(layout).includes(key) ? [] : name,
     );
-  const endMs = systemClock.monotonicMs() + connectMs;
-  const connect = async (): Promise<void> => {
-    while (missing().length > 0 && systemClock.monotonicMs() < endMs) await sleep(pollMs);
-  };
-  await longWaits.during(() => `a connection with ${missing().join(', ')}`, connect());
+  const connecting = pollUntil(() => missing().length === 0, connectMs, pollMs);
+  await longWaits.during(() => `a connection with ${missing().join(', ')}`, connecting);
   if (missing().length === 0) return print('All machines are connected');
   const advice = `No answer yet from ${missing().join(', ')}. Pass their addresses as arguments, or run this command on those machines with the address of this one`;
   if (found.length === 0) throw new UserError(advice);

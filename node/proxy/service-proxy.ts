@@ -2,6 +2,7 @@
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import type { Log } from '../../base/log.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, nodes, services } from '../../client/resources.ts';
@@ -135,8 +136,7 @@ class Proxy implements ServiceProxy {
       addresses.includes(address) && conditions?.ready !== false && conditions?.terminating !== true;
     const isUsed = (): boolean =>
       this.#isWriting || this.#dirty.size > 0 || slices().some(({ endpoints }) => endpoints?.some(isWanted));
-    const endMs = systemClock.monotonicMs() + unusedWithinMs;
-    while (isUsed() && systemClock.monotonicMs() < endMs) await sleep(checkMs);
+    await pollUntil(() => !isUsed(), unusedWithinMs, checkMs);
     await sleep(otherNodesDelayMs);
   }
 

@@ -5,6 +5,7 @@ import { changeGatePath } from '../../../apiserver/change-gate.ts';
 import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
 import type { EtcdClient, Operation } from '../../../apiserver/storage/etcd-client.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { configMaps, namespaces, nodes, serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient, KubeObject } from '../../../client/types.ts';
 import { controllerNames } from '../../../controllers/manager/controller-manager.ts';
@@ -61,8 +62,7 @@ export class Snapshots {
    */
   async take(controllers: readonly string[]): Promise<StoredState> {
     const running = chosenControllers(controllers, controllerNames);
-    const untilMs = systemClock.monotonicMs() + startedWithinMs;
-    while (!(await this.#hasStarted(running)) && systemClock.monotonicMs() < untilMs) await sleep(pollMs);
+    await pollUntil(() => this.#hasStarted(running), startedWithinMs, pollMs);
     await this.#untilQuiet();
     return readState(this.#store);
   }

@@ -1,6 +1,6 @@
 /** The steps that involve other machines or the table of machines. */
 import type { Node } from '../../../api/types/core-v1.ts';
-import { sleep, systemClock } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { nodes } from '../../../client/resources.ts';
 import { type Machine, linkName, ownMachine, refuseRemoved } from '../../state/config/machine-table.ts';
@@ -19,13 +19,6 @@ const meetingMs = 10_000;
 const removalMs = 180_000;
 const pollMs = 50;
 
-/** Returns true if `isDone` returns true within `meetingMs`. */
-async function pollUntil(isDone: () => boolean): Promise<boolean> {
-  const endMs = systemClock.monotonicMs() + meetingMs;
-  for (; systemClock.monotonicMs() < endMs; await sleep(pollMs)) if (isDone()) return true;
-  return false;
-}
-
 /**
  * Waits briefly for connections to a majority of the machines, and skips the remaining steps on a timeout. The wait is
  * short, because the user may still have to start the other machines by hand. The components become ready later, when a
@@ -35,12 +28,12 @@ export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',
   async perform(_, { layout, starts }) {
     await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
-    const hasMet = await pollUntil(() => {
+    const hasMet = (): boolean => {
       const now = loadState(layout.dataDir);
       refuseRemoved(now.config);
       return awaitedMachines(now).length === 0;
-    });
-    return hasMet ? undefined : skipTheRest;
+    };
+    return (await pollUntil(hasMet, meetingMs, pollMs)) ? undefined : skipTheRest;
   },
 };
 
@@ -59,7 +52,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
       if (error instanceof UserError) throw error;
       // if this machine is the one being removed, it is disconnected before the response arrives
       const hasLeft = (): boolean => ownMachine(loadState(layout.dataDir).config.machines!) === undefined;
-      if (gone.key === layout.config.machines?.own && (await pollUntil(hasLeft))) return;
+      if (gone.key === layout.config.machines?.own && (await pollUntil(hasLeft, meetingMs, pollMs))) return;
       throw new UserError(`${remover.name} did not confirm the removal (${messageOf(error)}). Run the command again`);
     }
   },

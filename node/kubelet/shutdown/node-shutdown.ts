@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import type { Log } from '../../../base/log.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { Failure } from '../plan/pod-record.ts';
@@ -72,9 +72,8 @@ export class NodeShutdown {
     );
     clock.soon(changed);
     for (const { pods: group, graceMs } of steps) {
-      const endMs = clock.monotonicMs() + graceMs + reportMs;
       for (const pod of group) end(pod, { ...termination, graceMs, isDisruption: true });
-      while (!group.every(hasEnded) && clock.monotonicMs() < endMs) await sleep(pollMs, clock);
+      await pollUntil(() => group.every(hasEnded), graceMs + reportMs, pollMs, { clock });
     }
   }
 }
