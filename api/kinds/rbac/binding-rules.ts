@@ -1,24 +1,26 @@
 /** Rules that RoleBindings and ClusterRoleBindings share. */
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { fieldImmutable } from '../../meta/object-meta.ts';
+import { fieldImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Columns } from '../../columns/columns.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain, nameIsPathSegment } from '../../meta/names.ts';
 import type { ClusterRoleBinding, RoleBinding, Subject } from '../../types/rbac-v1.ts';
 
+type Binding = RoleBinding | ClusterRoleBinding;
+
 const rbacGroup = 'rbac.authorization.k8s.io';
 
 /** Defaults `roleRef.apiGroup` to the RBAC group, which all roles belong to. */
-export function bindingDefaults(binding: RoleBinding | ClusterRoleBinding): void {
+function bindingDefaults(binding: Binding): void {
   if (binding.roleRef && !binding.roleRef.apiGroup) binding.roleRef.apiGroup = rbacGroup;
 }
 
 /** Defaults `apiGroup` for users and groups. Service accounts need no default: their API group is the empty string. */
-export function subjectDefaults(subject: Subject): void {
+function subjectDefaults(subject: Subject): void {
   if (!subject.apiGroup && (subject.kind === 'User' || subject.kind === 'Group')) subject.apiGroup = rbacGroup;
 }
 
-export function validateRoleRef({ roleRef }: RoleBinding | ClusterRoleBinding, kinds: readonly string[]): FieldError[] {
+function validateRoleRef({ roleRef }: Binding, kinds: readonly string[]): FieldError[] {
   const errors: FieldError[] = [];
   const { apiGroup = '', kind, name } = roleRef ?? { kind: '', name: '' };
   if (apiGroup !== rbacGroup) errors.push(notSupported('roleRef.apiGroup', apiGroup, [rbacGroup]));
@@ -49,19 +51,32 @@ function validateSubject(subject: Subject, namespaced: boolean, path: string): F
   return errors;
 }
 
-export const validateSubjects = (subjects: readonly Subject[] | undefined, namespaced: boolean): FieldError[] =>
-  (subjects ?? []).flatMap((subject, index) => validateSubject(subject, namespaced, `subjects[${index}]`));
+function validateBinding(binding: Binding, namespaced: boolean): FieldError[] {
+  return [
+    ...validateObjectMeta(binding.metadata, namespaced, nameIsPathSegment),
+    ...validateRoleRef(binding, namespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']),
+    ...(binding.subjects ?? []).flatMap((subject, i) => validateSubject(subject, namespaced, `subjects[${i}]`)),
+  ];
+}
 
 /** `roleRef` is immutable. To change it, clients must delete and recreate the binding. */
-export function validateSameRole(
-  binding: RoleBinding | ClusterRoleBinding,
-  old: RoleBinding | ClusterRoleBinding,
-): FieldError[] {
+function validateSameRole(binding: Binding, old: Binding): FieldError[] {
   const { roleRef: now } = binding;
   const { roleRef: before } = old;
   const same = now?.apiGroup === before?.apiGroup && now?.kind === before?.kind && now?.name === before?.name;
   return same ? [] : [invalid('roleRef', now, fieldImmutable)];
 }
+
+/** Returns the validation and the defaults of a kind of binding. */
+export const bindingRules = ({ namespaced }: { namespaced: boolean }) => ({
+  validate: (binding: Binding): FieldError[] => validateBinding(binding, namespaced),
+  validateUpdate: (binding: Binding, old: Binding): FieldError[] => [
+    ...validateBinding(binding, namespaced),
+    ...validateSameRole(binding, old),
+  ],
+  defaults: bindingDefaults,
+  partDefaults: { Subject: subjectDefaults },
+});
 
 const subjectNames = (subjects: readonly Subject[] | undefined, kind: string): string =>
   (subjects ?? [])
@@ -70,9 +85,7 @@ const subjectNames = (subjects: readonly Subject[] | undefined, kind: string): s
     .join(', ');
 
 /** `kind` is the name that appears in the column descriptions. */
-export const bindingColumns = (
-  kind: 'roleBinding' | 'clusterRoleBinding',
-): Columns<RoleBinding | ClusterRoleBinding> => ({
+export const bindingColumns = (kind: 'roleBinding' | 'clusterRoleBinding'): Columns<Binding> => ({
   cells: (object, nowMs) => [
     nameOf(object),
     `${object.roleRef?.kind}/${object.roleRef?.name}`,
