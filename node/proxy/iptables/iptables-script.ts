@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 
 export type TableName = 'raw' | 'mangle' | 'nat' | 'filter';
 
@@ -23,9 +24,6 @@ export const noRules: IptablesRules = { raw: new Map(), mangle: new Map(), nat: 
 export type WrittenRules = Readonly<Record<TableName, ReadonlyMap<string, readonly string[] | undefined>>>;
 
 export const tableNames = ['raw', 'mangle', 'nat', 'filter'] as const;
-
-const same = (a: readonly string[] | undefined, b: readonly string[]): boolean =>
-  a !== undefined && a.length === b.length && a.every((rule, i) => rule === b[i]);
 
 /** Finds our chains and the installed hooks in the output of `iptables-save`. */
 export function readSaved(
@@ -85,7 +83,7 @@ export function restoreScript(
       bytes += size;
     };
     for (const [chain, rules] of after[table]) {
-      if (same(before[table].get(chain), rules)) continue;
+      if (deepEqual(before[table].get(chain), rules)) continue;
       add([`:${chain} - [0:0]`, ...rules.map((rule) => `-A ${chain} ${rule}`)]);
     }
     const hooking = more[table] ?? [];

@@ -1,12 +1,10 @@
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import type { RulePart } from './rule-part.ts';
 
 /** nft commands that must be applied in one transaction. */
 export type Step = readonly string[];
 
 const emptyPart: RulePart = { chains: {}, sets: {}, elements: [] };
-
-const same = (a: readonly string[] | undefined, b: readonly string[]): boolean =>
-  a !== undefined && a.length === b.length && a.every((rule, i) => rule === b[i]);
 
 /** Returns `parts`, plus an undefined entry for each part that only `before` has, which marks it for removal. */
 export const withRemovals = (
@@ -74,7 +72,7 @@ export class RuleBook {
       ),
     ];
     const written = Object.entries(part.chains)
-      .filter(([name, rules]) => !same(old.chains[name], rules))
+      .filter(([name, rules]) => !deepEqual(old.chains[name], rules))
       .map(([name, rules]) => [
         ...(old.chains[name] === undefined ? [] : [`flush chain ${this.#table} ${name}`]),
         ...rules.map((rule) => `add rule ${this.#table} ${name} ${rule}`),
