@@ -64,6 +64,11 @@ const rules: readonly Rule[] = [
     except: () => false,
   },
   {
+    pattern: /(^ *|[({;] ?|\) |else |=> )\[(?!(\S+), (\S+)\] = \[\3!?, \2!?\])[^=:]*\] = \[/,
+    what: 'assigns several variables at once; write one assignment per line, except for a plain swap',
+    except: () => false,
+  },
+  {
     // the pattern skips comment lines whose text is indented, because those are diagrams
     pattern: /^(?=.{121}) *(\/\/|\/?\*+) \S/u,
     what: 'a comment is wider than 120 columns',

@@ -17,7 +17,10 @@ export const anySize: Range = { min: 0, max: uint64Limit };
 export const sumOf = (...ranges: readonly Range[]): Range => {
   let min = 0;
   let max = 0;
-  for (const range of ranges) [min, max] = [min + range.min, max + range.max];
+  for (const range of ranges) {
+    min += range.min;
+    max += range.max;
+  }
   return { min: bounded(min), max: bounded(max) };
 };
 

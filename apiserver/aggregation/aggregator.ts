@@ -146,7 +146,8 @@ export class Aggregator {
         await this.keepLocal();
         if (now !== seen || isOld()) {
           await this.#checkAll();
-          [seen, checkedMs] = [now, clock.monotonicMs()];
+          seen = now;
+          checkedMs = clock.monotonicMs();
         }
       } catch (error) {
         log.debug({ err: error }, 'could not check the API services');

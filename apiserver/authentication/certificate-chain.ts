@@ -32,7 +32,8 @@ export function chainsTo(certificate: DetailedPeerCertificate, authorities: read
     if (above === undefined || above === current || above.raw === undefined) return false;
     const issuer = new X509Certificate(above.raw);
     if (!issuer.ca || !signedBy(own, issuer)) return false;
-    [current, parsed] = [above, issuer];
+    current = above;
+    parsed = issuer;
   }
   return false;
 }

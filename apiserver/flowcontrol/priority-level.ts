@@ -184,7 +184,10 @@ export class PriorityLevel {
       const queue = this.#queues[index];
       if (queue === undefined) continue;
       const load = queue.waiting.length + queue.executing;
-      if (load < least) [best, least] = [queue, load];
+      if (load < least) {
+        best = queue;
+        least = load;
+      }
     }
     return best;
   }

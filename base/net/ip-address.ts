@@ -46,7 +46,10 @@ export function formatIp(ip: IpAddress): string {
   for (let i = 0; i < 8; i++) {
     let run = 0;
     while (i + run < 8 && groups[i + run] === 0) run++;
-    if (run > length) [start, length] = [i, run];
+    if (run > length) {
+      start = i;
+      length = run;
+    }
   }
   const hex = (list: number[]): string => list.map((g) => g.toString(16)).join(':');
   if (start < 0) return hex(groups);

@@ -111,7 +111,8 @@ function throttled(pauseMs: number, duty: Duty): Duty {
     const now = host.link.table.version;
     if (version === now && systemClock.monotonicMs() < dueMs) return;
     await duty(host, own, log);
-    [version, dueMs] = [now, systemClock.monotonicMs() + pauseMs];
+    version = now;
+    dueMs = systemClock.monotonicMs() + pauseMs;
   };
 }
 

@@ -50,7 +50,10 @@ export class PodLink {
     const layout = this.#host.layout();
     const { table } = this.#host.link;
     const others = otherMachines(table).map((machine) => ({ to: machine, ranges: this.#rangesOf(layout, machine) }));
-    if (table.version !== this.#version) [this.#routes, this.#version] = [new PacketRoutes(others), table.version];
+    if (table.version !== this.#version) {
+      this.#routes = new PacketRoutes(others);
+      this.#version = table.version;
+    }
     const pid = namespacesOf(layout).outer.pid;
     if (this.#device !== undefined && !this.#device.serves(pid)) this.stop();
     if (pid === undefined) return;

@@ -105,7 +105,8 @@ async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours
   let real: Seen = {};
   let ours: Seen = {};
   const areAlike = async (): Promise<boolean> => {
-    [real, ours] = [await seen(theirs), await seen(own)];
+    real = await seen(theirs);
+    ours = await seen(own);
     return JSON.stringify(real) === JSON.stringify(ours);
   };
   await eventually('both clusters are alike', areAlike, 30_000).catch(() => {});

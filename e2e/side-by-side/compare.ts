@@ -27,7 +27,10 @@ async function settle(clusters: readonly [MixedCluster, MixedCluster], known: re
     const found = differences(ours, theirs);
     const now = JSON.stringify([ours, theirs]);
     const nowMs = systemClock.monotonicMs();
-    if (now !== before) [before, sinceMs] = [now, nowMs];
+    if (now !== before) {
+      before = now;
+      sinceMs = nowMs;
+    }
     const isAsKnown = found.every((line) => known.includes(line));
     if (nowMs - sinceMs >= quietMs && (isAsKnown || nowMs >= endMs)) return found;
     if (nowMs >= endMs + timeoutMs) return ['the clusters do not settle', ...found];

@@ -35,7 +35,10 @@ async function stateOf(read: () => Promise<State>, isWanted: (state: State) => b
   for (;;) {
     const state = await read();
     const nowMs = systemClock.monotonicMs();
-    if (JSON.stringify(state) !== before) [before, sinceMs] = [JSON.stringify(state), nowMs];
+    if (JSON.stringify(state) !== before) {
+      before = JSON.stringify(state);
+      sinceMs = nowMs;
+    }
     if (nowMs - sinceMs >= quietMs && (isWanted(state) || nowMs >= endMs)) return state;
     await sleep(quietMs / 10);
   }

@@ -63,7 +63,8 @@ export function runsUntil(
     const againMs = endMs + backoffLeftMs(backoff, endMs, endMs);
     if (againMs > nowMs) return { last, previous, backoff, nextMs: againMs };
     backoff = nextBackoff(backoff, againMs, restartDelayMsMax, endMs);
-    [previous, startedMs] = [last, againMs];
+    previous = last;
+    startedMs = againMs;
   }
 }
 

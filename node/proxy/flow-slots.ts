@@ -49,7 +49,10 @@ export function slotOwners(endpoints: readonly string[], count = slotCount(endpo
     let highest = -1;
     for (const [index, seed] of seeds.entries()) {
       const weight = mixed(seed ^ Math.imul(slot + 1, 0x9e3779b1));
-      if (weight > highest) [best, highest] = [index, weight];
+      if (weight > highest) {
+        best = index;
+        highest = weight;
+      }
     }
     return best;
   });

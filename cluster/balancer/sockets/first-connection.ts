@@ -34,7 +34,8 @@ export class FirstConnection {
             abort(socket);
             return;
           }
-          [isOver, this.#lastNode] = [true, route.node];
+          isOver = true;
+          this.#lastNode = route.node;
           cancel();
           resolve(socket);
         } catch (error) {

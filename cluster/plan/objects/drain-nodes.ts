@@ -112,7 +112,10 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
       if (!told.has(key)) say?.(`waiting to evict ${key}: ${reason}`);
       told.add(key);
     });
-    if (refused.size < fewest) [fewest, progressAtMs] = [refused.size, clock.monotonicMs()];
+    if (refused.size < fewest) {
+      fewest = refused.size;
+      progressAtMs = clock.monotonicMs();
+    }
     if (refused.size > 0 && clock.monotonicMs() - progressAtMs >= timeoutMs) {
       throw new UserError(refusalText(names, refused, timeoutMs));
     }

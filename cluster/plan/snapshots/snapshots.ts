@@ -136,7 +136,10 @@ export class Snapshots {
     for (;;) {
       const { revision } = await this.#store.range({ key: '/registry/health', countOnly: true });
       const nowMs = systemClock.monotonicMs();
-      if (revision !== last) [changedMs, last] = [nowMs, revision];
+      if (revision !== last) {
+        changedMs = nowMs;
+        last = revision;
+      }
       if (nowMs - changedMs >= quietMs || nowMs - beganMs >= quietWithinMs) return;
       await sleep(pollMs);
     }

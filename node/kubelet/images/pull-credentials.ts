@@ -71,12 +71,16 @@ export function matchesWildcards(pattern: string, text: string): boolean {
   let star = -1;
   let starAt = 0;
   while (i < text.length) {
-    if (pattern[at] === '*') [star, starAt] = [at++, i];
-    else if (pattern[at] === '?' || pattern[at] === text[i]) {
+    if (pattern[at] === '*') {
+      star = at++;
+      starAt = i;
+    } else if (pattern[at] === '?' || pattern[at] === text[i]) {
       at++;
       i++;
-    } else if (star >= 0) [at, i] = [star + 1, ++starAt];
-    else return false;
+    } else if (star >= 0) {
+      at = star + 1;
+      i = ++starAt;
+    } else return false;
   }
   return /^\**$/.test(pattern.slice(at));
 }

@@ -133,7 +133,8 @@ export function transactions(steps: readonly Step[], bytesMax: number): string[]
     const size = step.reduce((sum, line) => sum + line.length + 1, 0);
     if (bytes > 0 && bytes + size > bytesMax) {
       all.push(`${lines.join('\n')}\n`);
-      [lines, bytes] = [[], 0];
+      lines = [];
+      bytes = 0;
     }
     lines.push(...step);
     bytes += size;
