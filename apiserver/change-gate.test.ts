@@ -4,7 +4,7 @@ import { changeGatePath } from './change-gate.ts';
 import { startTestServer } from '../testing/api-server.ts';
 import { eventually } from '../testing/eventually.ts';
 import type { EtcdClient } from './storage/etcd-client.ts';
-import { MemoryEtcd } from './storage/memory-etcd.ts';
+import { MemoryEtcd } from './testing/memory-etcd.ts';
 import { cronTabs, definitionsPath, waitServed } from './testing/custom-definitions.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { sleep, systemClock } from '../base/clock.ts';
 import { startTestServer } from '../testing/api-server.ts';
-import { MemoryEtcd } from './storage/memory-etcd.ts';
+import { MemoryEtcd } from './testing/memory-etcd.ts';
 
 void t.test('0 means no limit for requests in flight, watches and events', async (t) => {
   const etcdClient = new MemoryEtcd().client();

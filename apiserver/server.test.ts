@@ -4,7 +4,7 @@ import { eventually } from '../testing/eventually.ts';
 import { freePort } from '../testing/ports.ts';
 import type { KubeObject } from '../api/meta/kube-object.ts';
 import { startApiServer } from './server.ts';
-import { MemoryEtcd } from './storage/memory-etcd.ts';
+import { MemoryEtcd } from './testing/memory-etcd.ts';
 import { TestCa } from '../testing/certificates.ts';
 import { startTestServer } from '../testing/api-server.ts';
 import type { RestClient } from '../client/rest-client.ts';

@@ -8,7 +8,7 @@ import { RestClient } from '../client/rest-client.ts';
 import type { KubeClient } from '../client/types.ts';
 import { writeKubeconfig } from './kubeconfig.ts';
 import { startApiServer, type ApiServer, type ApiServerOptions } from '../apiserver/server.ts';
-import { MemoryEtcd } from '../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../apiserver/testing/memory-etcd.ts';
 import { TestCa, type KeyPair } from './certificates.ts';
 
 /** How long to wait for the server to become ready. It allows for a busy machine. */

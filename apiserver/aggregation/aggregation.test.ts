@@ -10,7 +10,7 @@ import { eventually } from '../../testing/eventually.ts';
 import type { APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
 import { encodeForStore } from '../storage/stored-json.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { dialUpgrade } from '../../base/http/upgrade-tunnel.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';

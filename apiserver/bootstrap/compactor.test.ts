@@ -4,7 +4,7 @@ import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { TestClock } from '../../base/testing/test-clock.ts';
 import { EtcdError, type EtcdClient } from '../storage/etcd-client.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startCompactor } from './compactor.ts';
 
 const put = async (client: EtcdClient): Promise<number> =>

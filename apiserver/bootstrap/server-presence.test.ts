@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Endpoints } from '../../api/types/core-v1.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { announcementOf } from './announced-servers.ts';
 import { ServerPresence } from './server-presence.ts';

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { seededRandom } from '../../base/random.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
 interface Review {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { encodeForStore } from '../storage/stored-json.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';

@@ -5,7 +5,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { AdmissionChain } from '../objects/admission-chain.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { InternalObjectStore } from '../objects/internal-object-store.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 
 void t.test('a definition is established while the clean-up of another one hangs', async (t) => {

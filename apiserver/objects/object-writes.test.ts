@@ -4,7 +4,7 @@ import { silentLog } from '../../base/log.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { entryFor } from '../registry/registry.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { SharedLeases } from '../storage/shared-leases.ts';
 import { AdmissionChain } from './admission-chain.ts';
 import type { AdmissionPlugin, AdmissionRequest } from './admission-plugin.ts';

@@ -5,7 +5,7 @@ import type { EndpointServices } from '../endpoints/resource-request.ts';
 import { InternalObjectStore } from './internal-object-store.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { ResourceCatalog } from '../registry/catalog.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { Storages } from './storages.ts';
 import { cronTabs, entriesOf } from '../testing/custom-definitions.ts';
 

@@ -1,6 +1,6 @@
 /** Objects that other API servers or older releases have left in the store. */
 import t from 'tap';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };

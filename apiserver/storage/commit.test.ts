@@ -5,7 +5,7 @@ import { seededRandom } from '../../base/random.ts';
 import { Storages } from '../objects/storages.ts';
 import { entries } from '../registry/registry.ts';
 import { EtcdError, type EtcdClient } from './etcd-client.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import type { CachedObject } from './cached-object.ts';
 
 /**

@@ -4,7 +4,7 @@ import { collectGarbage } from '../../base/system/release-memory.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import { FreshRevision } from './fresh-revision.ts';
 import { ListReader } from './list-reader.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { encodeForStore } from './stored-json.ts';
 import { WatchCache } from './watch-cache.ts';

@@ -10,7 +10,7 @@ import { findPeer } from '../../testing/peers.ts';
 import type { EtcdError } from './etcd-client.ts';
 import { prefixEnd, type EtcdClient, type StoreEvent } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);

@@ -1,6 +1,6 @@
 /**
- * The API server's interface to an etcd v3 store. `grpc-etcd-client.ts` connects to real members; `memory-etcd.ts` is a
- * store in memory for tests; `etcd-client.test.ts` tests both.
+ * The API server's interface to an etcd v3 store. `grpc-etcd-client.ts` connects to real members;
+ * `../testing/memory-etcd.ts` is a store in memory for tests; `etcd-client.test.ts` tests both.
  *
  * Keys are strings (UTF-8 on the wire). Revisions are numbers: they stay far below 2^53. Lease ids are decimal strings.
  */

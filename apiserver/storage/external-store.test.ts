@@ -15,7 +15,7 @@ import type { EtcdClient, EtcdError } from './etcd-client.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';
 import { GrpcEtcdClient, type GrpcEtcdClientOptions } from './grpc-etcd-client.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { PageReader } from './page-reader.ts';
 
 t.setTimeout(600_000); // only catches a hang; busy machines are slow

@@ -2,7 +2,7 @@ import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { EtcdError, type EtcdClient, type GuardedWrite } from './etcd-client.ts';
 import { LatestVersions } from './latest-versions.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { WatchCache } from './watch-cache.ts';
 
 const prefix = '/registry/configmaps/';

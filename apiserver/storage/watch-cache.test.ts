@@ -4,7 +4,7 @@ import { silentLog } from '../../base/log.ts';
 import { TestClock } from '../../base/testing/test-clock.ts';
 import { nextTurn } from '../../base/time/slices.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { MemoryEtcd } from './memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { WatchCache } from './watch-cache.ts';
 import type { WatchCacheOptions } from './watch-cache.ts';

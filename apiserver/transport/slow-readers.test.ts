@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import t from 'tap';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { changeGatePath } from '../../apiserver/change-gate.ts';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { configMaps, namespaces } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';

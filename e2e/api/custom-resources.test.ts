@@ -16,7 +16,7 @@ import {
 import t from 'tap';
 import { cronTabs } from '../../apiserver/testing/custom-definitions.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
 

@@ -5,7 +5,7 @@
 import t from 'tap';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { silentLog } from '../../base/log.ts';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { clusterTrustBundles, customResourceDefinitions, storageVersionMigrations } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -6,7 +6,7 @@ import type { Feature } from '../../api/schema/features.ts';
 import type { StorageVersion } from '../../api/types/apiserverinternal-v1alpha1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { serviceAccounts, storageVersions } from '../../client/resources.ts';

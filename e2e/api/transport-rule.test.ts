@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import v8 from 'node:v8';
 import t from 'tap';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { HttpReply } from '../../apiserver/transport/http-reply.ts';
 import { http1Client, http2Client, perform, stages } from '../../apiserver/transport/testing/raw-calls.ts';

@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.ts';
 import type { Event } from '../../api/types/core-v1.ts';
-import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import type { TestServer } from '../../testing/api-server.ts';

@@ -2,7 +2,7 @@ import { generateKeyPairSync, sign, webcrypto } from 'node:crypto';
 import 'reflect-metadata';
 import { Pkcs10CertificateRequestGenerator, X509CertificateGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { MemoryEtcd } from '../../../apiserver/storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../../apiserver/testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const path = '/apis/certificates.k8s.io/v1/namespaces/default/podcertificaterequests';

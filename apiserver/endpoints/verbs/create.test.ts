@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { JobSpec } from '../../../api/types/batch-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 

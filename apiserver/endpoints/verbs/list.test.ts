@@ -1,6 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 interface List {

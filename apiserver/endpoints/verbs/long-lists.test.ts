@@ -4,7 +4,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { configMaps } from '../../../client/resources.ts';
 import { readAuditPolicy } from '../../audit/audit-policy.ts';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const count = 34;

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';

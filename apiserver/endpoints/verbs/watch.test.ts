@@ -7,7 +7,7 @@ import { Slices } from '../../../base/time/slices.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import { entryFor } from '../../registry/registry.ts';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { WatchCache } from '../../storage/watch-cache.ts';
 import { fakeContext } from '../../testing/fake-context.ts';
 import { startTestServer } from '../../../testing/api-server.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Service } from '../../../api/types/core-v1.ts';
-import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const services = '/api/v1/namespaces/default/services';

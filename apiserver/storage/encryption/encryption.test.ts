@@ -3,7 +3,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { encodeObject } from '../../../api/codec/protobuf.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
-import { MemoryEtcd } from '../memory-etcd.ts';
+import { MemoryEtcd } from '../../testing/memory-etcd.ts';
 import { readEncryptionConfiguration, transformerFor, type Transformers } from './encryption-configuration.ts';
 
 const key = (bytes: number, fill: number): string => Buffer.alloc(bytes, fill).toString('base64');

@@ -11,7 +11,7 @@ import {
   type StoreEvent,
   type StoreWatch,
   type WatchObserver,
-} from './etcd-client.ts';
+} from '../storage/etcd-client.ts';
 
 interface Version {
   readonly revision: number;
