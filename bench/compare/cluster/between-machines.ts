@@ -57,7 +57,9 @@ const write = () => new Promise((done) =>
   let last = performance.now();
   let longest = 0;
   for (const end = last + 6000; last < end; await new Promise((done) => setTimeout(done, 10))) {
-    if (await write()) [last, longest] = [performance.now(), Math.max(longest, performance.now() - last)];
+    if (!(await write())) continue;
+    longest = Math.max(longest, performance.now() - last);
+    last = performance.now();
   }
   console.log(Math.round(longest));
   process.exit();

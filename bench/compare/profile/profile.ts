@@ -59,7 +59,8 @@ try {
       const { calls } = await generate(session.call, { inFlight }, { durationMs: profileMs, callsMax });
       const after = await target.usage();
       const us = (part: 'leader' | 'all'): number => ((after[part]! - before[part]!) * 1e6) / (calls * eventsPerCall);
-      [leaderUs, membersUs] = [us('leader'), us('all')];
+      leaderUs = us('leader');
+      membersUs = us('all');
     });
     await session.close();
     const shares = sharesOf(profile, pathOf);
