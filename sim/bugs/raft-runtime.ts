@@ -52,8 +52,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
-        find: 'at += bytesWritten;',
-        replace: 'at += Math.max(bytesWritten, length);',
+        find: 'for (let at = start; at < end;) {',
+        replace: 'for (let at = start; at < end; at = end) {',
       },
     ],
   },

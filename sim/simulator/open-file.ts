@@ -17,7 +17,7 @@ interface Device {
 
 /** A file that a process has open. A write reaches the page cache at once, but the call returns later. */
 export class OpenFile implements DiskFile {
-  readonly writevSynced: DiskFile['writevSynced'];
+  readonly writeSynced: DiskFile['writeSynced'];
   readonly #disk: Device;
   readonly #life: ProcessLifetime;
   readonly #path: string;
@@ -29,16 +29,15 @@ export class OpenFile implements DiskFile {
     this.#life = life;
     this.#path = path;
     this.#file = file;
-    this.writevSynced = disk.syncsWrites ? (buffers, position) => this.#writeSynced(buffers, position) : undefined;
+    this.writeSynced = disk.syncsWrites ? (bytes, position) => this.#writeSynced(bytes, position) : undefined;
   }
 
-  async writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }> {
+  async write(bytes: Uint8Array, position: number): Promise<number> {
     this.#check('write');
-    const bytes = Buffer.concat(buffers);
-    const [bytesWritten, error] = this.#write(bytes, position);
+    const [bytesWritten, error] = this.#write(new Uint8Array(bytes), position);
     await this.#disk.pass(this.#life, 'write');
     if (error !== undefined) throw error;
-    return { bytesWritten };
+    return bytesWritten;
   }
 
   async appendFile(bytes: Uint8Array): Promise<void> {
@@ -81,13 +80,13 @@ export class OpenFile implements DiskFile {
     await this.#disk.pass(this.#life, 'name');
   }
 
-  async #writeSynced(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }> {
+  async #writeSynced(bytes: Uint8Array, position: number): Promise<number> {
     this.#check('write');
     const from = this.#file.made;
-    const [bytesWritten, error] = this.#write(Buffer.concat(buffers), position);
+    const [bytesWritten, error] = this.#write(new Uint8Array(bytes), position);
     await (error === undefined ? this.#sync('write', from) : this.#disk.pass(this.#life, 'write'));
     if (error !== undefined) throw error;
-    return { bytesWritten };
+    return bytesWritten;
   }
 
   /** Makes the file's changes durable, from change number `from` up to the latest one. */

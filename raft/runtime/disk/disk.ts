@@ -1,4 +1,4 @@
-import { constants, fdatasync, writev } from 'node:fs';
+import { constants, fdatasync, write } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
@@ -7,14 +7,10 @@ import type { DataDirLock } from './data-dir-lock.ts';
 
 /** The part of Node's FileHandle that the log and the snapshot files need. */
 export interface DiskFile {
-  /** may write less than asked */
-  writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }>;
-  /**
-   * Like `writev`, but the bytes of this write are on disk when it resolves. Undefined if the platform cannot do that.
-   */
-  readonly writevSynced?:
-    | ((buffers: readonly Uint8Array[], position: number) => Promise<{ bytesWritten: number }>)
-    | undefined;
+  /** returns the number of bytes written, which may be less than asked */
+  write(bytes: Uint8Array, position: number): Promise<number>;
+  /** like `write`, but these bytes are on disk when it resolves. Undefined if the platform cannot do that */
+  readonly writeSynced?: DiskFile['write'] | undefined;
   /** appends all of `bytes` to the file */
   appendFile(bytes: Uint8Array): Promise<void>;
   read(buffer: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }>;
@@ -46,7 +42,7 @@ export interface Disk {
  * Writes log entries through the raw file descriptor, because a FileHandle's methods have several times the overhead.
  */
 class SystemFile implements DiskFile {
-  readonly writevSynced: DiskFile['writevSynced'];
+  readonly writeSynced: DiskFile['writeSynced'];
   readonly #handle: FileHandle;
   readonly #synced: FileHandle | undefined;
 
@@ -54,11 +50,11 @@ class SystemFile implements DiskFile {
   constructor(handle: FileHandle, synced: FileHandle | undefined) {
     this.#handle = handle;
     this.#synced = synced;
-    this.writevSynced = synced && ((buffers, position) => writeTo(synced, buffers, position));
+    this.writeSynced = synced && ((bytes, position) => writeTo(synced, bytes, position));
   }
 
-  writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }> {
-    return writeTo(this.#handle, buffers, position);
+  write(bytes: Uint8Array, position: number): Promise<number> {
+    return writeTo(this.#handle, bytes, position);
   }
 
   datasync(): Promise<void> {
@@ -92,15 +88,11 @@ class SystemFile implements DiskFile {
   }
 }
 
-function writeTo(
-  { fd }: FileHandle,
-  buffers: readonly Uint8Array[],
-  position: number,
-): Promise<{ bytesWritten: number }> {
+function writeTo({ fd }: FileHandle, bytes: Uint8Array, position: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    writev(fd, buffers, position, (error, bytesWritten) => {
+    write(fd, bytes, 0, bytes.length, position, (error, written) => {
       if (error) reject(error);
-      else resolve({ bytesWritten });
+      else resolve(written);
     });
   });
 }

@@ -39,7 +39,7 @@ export const readOnlyDisk: Disk = {
       read: (...of) => handle.read(...of),
       close: () => handle.close(),
       // writes must appear to succeed, because even opening a log writes: it rewrites the tail to make it durable
-      writev: (buffers) => Promise.resolve({ bytesWritten: buffers.reduce((sum, { length }) => sum + length, 0) }),
+      write: (bytes) => Promise.resolve(bytes.length),
       appendFile: nothing,
       truncate: nothing,
       datasync: nothing,

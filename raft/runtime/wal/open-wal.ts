@@ -184,8 +184,7 @@ async function makeDurable(
 ): Promise<void> {
   try {
     for (let at = 0; at < unsynced.length;) {
-      const { bytesWritten } = await handle.writev([unsynced.subarray(at)], size - unsynced.length + at);
-      at += bytesWritten;
+      at += await handle.write(unsynced.subarray(at), size - unsynced.length + at);
     }
     await handle.sync();
   } catch (error) {

@@ -1,5 +1,6 @@
+import { memoized } from '../../../base/memoized.ts';
 import type { ConfState, Entry, EntryType, HardState, LogIndex, NodeId, Term } from '../../core/types.ts';
-import { recordHeaderBytes } from './record.ts';
+import { type RecordWriter, recordType } from './record.ts';
 
 /** Identifies the member and cluster that the log belongs to. It is the first record of every segment. */
 export interface WalMetadata {
@@ -30,35 +31,33 @@ const entryHeaderBytes = 1 + 8 + 8 + 4;
 const entryTypes: readonly EntryType[] = ['normal', 'conf-change'];
 const twoTo32 = 0x1_0000_0000;
 
-function writeU64(out: Buffer, value: number, at: number): void {
-  out.writeUInt32LE(value % twoTo32, at);
-  out.writeUInt32LE(Math.floor(value / twoTo32), at + 4);
+function writeU64(out: DataView, value: number, at: number): void {
+  out.setUint32(at, value % twoTo32, true);
+  out.setUint32(at + 4, Math.floor(value / twoTo32), true);
 }
 
 const readU64 = (from: Buffer, at: number): number => from.readUInt32LE(at) + from.readUInt32LE(at + 4) * twoTo32;
 
-/** Encodes entries as records. Each record begins with unfilled space for the record header. */
-export function encodeEntries(entries: readonly Entry[]): Buffer[] {
-  const records: Buffer[] = [];
+/** Adds entries as one or more records. */
+export function writeEntries(out: RecordWriter, entries: readonly Entry[]): void {
   for (let from = 0; from < entries.length;) {
     let to = from;
     let size = 0;
     do size += entryHeaderBytes + entries[to++]!.data.length;
     while (to < entries.length && size + entries[to]!.data.length < entriesRecordBytesMax);
-    const record = Buffer.allocUnsafe(recordHeaderBytes + size);
-    let at = recordHeaderBytes;
+    let at = out.open(size);
+    const { bytes, view } = out;
     for (; from < to; from++) {
-      const entry = entries[from]!;
-      record[at] = entryTypes.indexOf(entry.type);
-      writeU64(record, entry.term, at + 1);
-      writeU64(record, entry.index, at + 9);
-      record.writeUInt32LE(entry.data.length, at + 17);
-      record.set(entry.data, at + entryHeaderBytes);
-      at += entryHeaderBytes + entry.data.length;
+      const { type, term, index, data } = entries[from]!;
+      bytes[at] = entryTypes.indexOf(type);
+      writeU64(view, term, at + 1);
+      writeU64(view, index, at + 9);
+      view.setUint32(at + 17, data.length, true);
+      bytes.set(data, at + entryHeaderBytes);
+      at += entryHeaderBytes + data.length;
     }
-    records.push(record);
+    out.seal(recordType.entries);
   }
-  return records;
 }
 
 /**
@@ -80,12 +79,16 @@ export function decodeEntries(payload: Buffer): Entry[] | undefined {
   return entries;
 }
 
-export function encodeHardState(state: HardState): Buffer {
-  const record = Buffer.allocUnsafe(recordHeaderBytes + 16 + Buffer.byteLength(state.vote));
-  writeU64(record, state.term, recordHeaderBytes);
-  writeU64(record, state.commit, recordHeaderBytes + 8);
-  record.write(state.vote, recordHeaderBytes + 16);
-  return record;
+/** Nearly every write repeats the vote, together with a new commit index. */
+const encodedVote = memoized(16, (vote: NodeId) => new TextEncoder().encode(vote));
+
+export function writeHardState(out: RecordWriter, { term, commit, vote }: HardState): void {
+  const voteBytes = encodedVote(vote);
+  const at = out.open(16 + voteBytes.length);
+  writeU64(out.view, term, at);
+  writeU64(out.view, commit, at + 8);
+  out.bytes.set(voteBytes, at + 16);
+  out.seal(recordType.hardState);
 }
 
 export function decodeHardState(payload: Buffer): HardState | undefined {
@@ -93,9 +96,12 @@ export function decodeHardState(payload: Buffer): HardState | undefined {
   return { term: readU64(payload, 0), commit: readU64(payload, 8), vote: payload.toString('utf8', 16) };
 }
 
-/** Encodes metadata and marks as JSON. They are rare, so readability matters more than size. */
-export function encodeJson(value: WalMetadata | SnapshotMark): Buffer {
-  return Buffer.concat([Buffer.alloc(recordHeaderBytes), Buffer.from(JSON.stringify(value))]);
+/** Adds metadata or a mark as JSON. They are rare, so readability matters more than size. */
+export function writeJson(out: RecordWriter, type: 'metadata' | 'mark', value: WalMetadata | SnapshotMark): void {
+  const json = Buffer.from(JSON.stringify(value));
+  const at = out.open(json.length);
+  out.bytes.set(json, at);
+  out.seal(recordType[type]);
 }
 
 /** Returns undefined if the payload is not JSON. */

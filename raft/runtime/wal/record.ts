@@ -67,15 +67,73 @@ function recordCrc(bytes: Buffer, at: number, length: number, salt: number): num
   return crc32c(bytes, header, at + recordHeaderBytes, at + recordHeaderBytes + length);
 }
 
-/** Writes the header of a record whose payload starts at byte 16. */
-export function sealRecord(record: Buffer, type: RecordType, unsyncedFrom: number, salt: number): void {
-  const length = record.length - recordHeaderBytes;
-  record.writeUInt16LE(recordMagic, 0);
-  record[2] = type;
-  record.writeUInt32LE(length, 4);
-  record.writeUInt32LE(unsyncedFrom, 8);
-  record[3] = headerCheck(record, 0);
-  record.writeUInt32LE(recordCrc(record, 0, length, salt), 12);
+/** A RecordWriter reuses a buffer of up to this size. */
+const keptBytesMax = 512 * 1024;
+/** When its buffer grows, it leaves room for a hard state, so that large entries are not copied again. */
+const slackBytes = 1024;
+
+/** Collects the records of one write in a buffer. To add one, call `open`, write its payload, and call `seal`. */
+export class RecordWriter {
+  bytes = Buffer.alloc(0);
+  /** another view of `bytes`. Its methods take a fraction of the time of Buffer's, which check their arguments */
+  view = new DataView(this.bytes.buffer);
+  #recordAt = 0;
+  #end = 0;
+  #salt = 0;
+  #unsyncedFrom = 0;
+
+  get length(): number {
+    return this.#end;
+  }
+
+  /** Starts a write. It overwrites the bytes of the previous write. */
+  begin(salt: number, unsyncedFrom: number): void {
+    this.#salt = salt;
+    this.#unsyncedFrom = unsyncedFrom;
+    this.#end = 0;
+  }
+
+  /** Adds a record, and returns the offset of its payload. `bytes` and `view` may be new objects afterwards. */
+  open(payloadBytes: number): number {
+    this.#reserve(recordHeaderBytes + payloadBytes);
+    this.#recordAt = this.#end;
+    this.#end += recordHeaderBytes + payloadBytes;
+    return this.#recordAt + recordHeaderBytes;
+  }
+
+  /** Writes the header of the newest record. */
+  seal(type: RecordType): void {
+    const { bytes, view } = this;
+    const at = this.#recordAt;
+    const length = this.#end - at - recordHeaderBytes;
+    view.setUint16(at, recordMagic, true);
+    bytes[at + 2] = type;
+    view.setUint32(at + 4, length, true);
+    view.setUint32(at + 8, this.#unsyncedFrom, true);
+    bytes[at + 3] = headerCheck(bytes, at);
+    view.setUint32(at + 12, recordCrc(bytes, at, length, this.#salt), true);
+  }
+
+  /** Returns the records, followed by `zeros` zero bytes. The result is valid until the next `begin`. */
+  finish(zeros = 0): Uint8Array {
+    this.#reserve(zeros);
+    const all = new Uint8Array(this.view.buffer, 0, this.#end + zeros);
+    if (zeros > 0) all.fill(0, this.#end);
+    if (this.bytes.length > keptBytesMax) this.#use(Buffer.alloc(0));
+    return all;
+  }
+
+  #reserve(more: number): void {
+    if (this.#end + more <= this.bytes.length) return;
+    const larger = Buffer.allocUnsafeSlow(2 * this.#end + more + slackBytes);
+    this.bytes.copy(larger, 0, 0, this.#end);
+    this.#use(larger);
+  }
+
+  #use(bytes: Buffer<ArrayBuffer>): void {
+    this.bytes = bytes;
+    this.view = new DataView(bytes.buffer);
+  }
 }
 
 export interface ReadRecord {

@@ -1,9 +1,10 @@
 import { appendFile, copyFile, cp, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
-import { systemRandom } from '../../../base/random.ts';
+import { seededRandom, systemRandom } from '../../../base/random.ts';
 import { systemDisk } from '../disk/disk.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Entry } from '../../core/types.ts';
@@ -72,6 +73,30 @@ void t.test('a reopened log returns the entries of all its segments', async (t) 
   t.strictSame(second.state.hardState, { term: 1, vote: 'a', commit: 98 });
   t.strictSame(second.state.mark, boot);
   await second.wal.close();
+});
+
+void t.test('after writes of any sizes and a crash, the log holds those writes and nothing else', async (t) => {
+  // around the limits of preallocation and of the reused buffer
+  const sizes = [0, 1, 300, 16_000, 17_000, 260_000, 520_000, 700_000];
+  for (let seed = 1; seed <= 10; seed++) {
+    const random = seededRandom(seed);
+    const options = optionsFor(await tempDir(t), { segmentBytes: 2 ** 21, fsync: false });
+    const { wal } = await openWal(options);
+    const entries: Entry[] = [];
+    let hardState = { term: 1, vote: '', commit: 1 };
+    for (let i = 2; i < 30; i++) {
+      entries.push(entry(i, 1, String(i % 10).repeat(sizes[random.below(i < 25 ? sizes.length : 3)]!)));
+      hardState = { term: 2 ** 32 + i, vote: 'ü'.repeat(random.below(20)), commit: i };
+      const written = write(wal, { entries: entries.slice(-1), hardState });
+      if (i === 29 || random.below(2) === 0) await written;
+    }
+    await wal.abandon();
+    const warnings: unknown[] = [];
+    const again = await openWal({ ...options, log: { ...silentLog, warn: (fields) => warnings.push(fields) } });
+    t.ok(isDeepStrictEqual(plain(again.state.entries), plain(entries)), `seed ${seed}`);
+    t.strictSame([again.state.hardState, warnings], [hardState, []]);
+    await again.wal.close();
+  }
 });
 
 void t.test('a new entry at an existing index replaces the entry there and all later ones', async (t) => {
@@ -306,9 +331,8 @@ void t.test('a log of another cluster, another member or a newer version is refu
 void t.test('after a failed write, the log acknowledges no more writes, and the error names the file', async (t) => {
   const dir = await tempDir(t);
   // Every write to /dev/full fails with ENOSPC, as on a full disk.
-  const { open } = await import('node:fs/promises');
   const { Wal } = await import('./wal.ts');
-  const handle = await open('/dev/full', 'r+').catch(() => undefined);
+  const handle = await systemDisk.open('/dev/full', 'r+').catch(() => undefined);
   if (handle === undefined) {
     t.pass('no /dev/full on this machine');
     return;

@@ -1,14 +1,14 @@
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Random } from '../../../base/random.ts';
+import { totalBytes } from '../../core/entry.ts';
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
 import { DiskError } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import type { RaftFaultPoint, ReachFaultPoint } from '../fault-point.ts';
-import { encodeEntries, encodeHardState, encodeJson } from './payload.ts';
+import { writeEntries, writeHardState, writeJson } from './payload.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';
-import { encodeSegmentHeader, recordType, sealRecord, walFormatVersion } from './record.ts';
-import type { RecordType } from './record.ts';
+import { encodeSegmentHeader, RecordWriter, walFormatVersion } from './record.ts';
 import { createDurably, segmentFile, syncDir } from './segment-files.ts';
 import type { SegmentName } from './segment-files.ts';
 
@@ -22,7 +22,6 @@ const groupBytesMax = 16 * 1024 * 1024;
  */
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
-const zeros = Buffer.alloc(spareBytesMax);
 
 /** The parts of Raft's Ready that must become durable. They are written in the order of these fields. */
 export interface WalWrite {
@@ -32,7 +31,7 @@ export interface WalWrite {
 }
 
 interface Queued {
-  readonly records: readonly { type: RecordType; bytes: Buffer }[];
+  /** the approximate size of the records */
   readonly size: number;
   readonly sync: boolean;
   readonly write: WalWrite;
@@ -72,6 +71,7 @@ export class Wal {
   readonly #options: WalOptions;
   readonly #head: WalHead;
   readonly #segments: SegmentName[];
+  readonly #records = new RecordWriter();
   #handle: DiskFile;
   #salt: number;
   /** the end of the current segment's records */
@@ -134,13 +134,12 @@ export class Wal {
   /** Calls `done`, in order, once this write and all earlier ones have finished. With `sync`, it waits for fsync. */
   append(write: WalWrite, sync: boolean, done: () => void): void {
     if (this.#ended) return;
-    const records = recordsOf(write);
-    const size = records.reduce((sum, record) => sum + record.bytes.length, 0);
-    if (size === 0 && this.#running === undefined) {
+    const isEmpty = write.entries.length === 0 && write.hardState === undefined && write.mark === undefined;
+    if (isEmpty && this.#running === undefined) {
       done();
       return;
     }
-    this.#queue.push({ records, size, sync, write, done });
+    this.#queue.push({ size: totalBytes(write.entries), sync, write, done });
     this.#running ??= this.#run();
   }
 
@@ -232,39 +231,28 @@ export class Wal {
    * Returns the function that writes and syncs in one call. Returns undefined if earlier data is not synced yet, or if
    * faults are injected, because a fault must be able to occur between the write and the sync.
    */
-  #syncedWrite(): DiskFile['writevSynced'] {
+  #syncedWrite(): DiskFile['writeSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
     const canCombine =
       fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#size;
-    return canCombine ? this.#handle.writevSynced : undefined;
+    return canCombine ? this.#handle.writeSynced : undefined;
   }
 
-  async #write(group: readonly Queued[], syncedWrite: DiskFile['writevSynced']): Promise<void> {
+  async #write(group: readonly Queued[], syncedWrite: DiskFile['writeSynced']): Promise<void> {
     const { diskFault, segmentBytes } = this.#options;
-    const records: Buffer[] = [];
-    let length = 0;
-    for (const queued of group) {
-      length += queued.size;
-      for (const { type, bytes } of queued.records) {
-        sealRecord(bytes, type, this.#unsyncedFrom, this.#salt);
-        records.push(bytes);
-      }
-    }
+    const records = this.#records;
+    records.begin(this.#salt, this.#unsyncedFrom);
+    for (const { write } of group) writeRecords(records, write);
     const start = this.#size;
-    const end = start + length;
-    const addsSpare = end > this.#spareTo && length <= smallWriteBytesMax;
-    const spareBytes = addsSpare ? Math.max(0, Math.min(spareBytesMax, segmentBytes / 4, segmentBytes - end)) : 0;
-    if (spareBytes >= 1) records.push(zeros.subarray(0, spareBytes));
-    try {
-      for (let at = start; at < end;) {
-        if (diskFault !== undefined) await diskFault('write', this.#currentFile);
-        const rest = at === start ? records : [Buffer.concat(records).subarray(at - start)];
-        const { bytesWritten } = await (syncedWrite?.(rest, at) ?? this.#handle.writev(rest, at));
-        at += bytesWritten;
-        this.#spareTo = Math.max(this.#spareTo, at);
-      }
-    } catch (error) {
-      throw new DiskError('write', this.#currentFile, error);
+    const end = start + records.length;
+    const addsSpare = end > this.#spareTo && records.length <= smallWriteBytesMax;
+    const spareBytes = addsSpare ? Math.max(0, Math.min(spareBytesMax, segmentBytes >> 2, segmentBytes - end)) : 0;
+    const bytes = records.finish(spareBytes);
+    for (let at = start; at < end;) {
+      if (diskFault !== undefined) await diskFault('write', this.#currentFile);
+      const rest = at === start ? bytes : bytes.subarray(at - start);
+      at += await (syncedWrite?.(rest, at) ?? this.#handle.write(rest, at));
+      this.#spareTo = Math.max(this.#spareTo, at);
     }
     this.#size = end;
   }
@@ -332,12 +320,10 @@ export class Wal {
   }
 }
 
-function recordsOf({ mark, entries, hardState }: WalWrite): { type: RecordType; bytes: Buffer }[] {
-  const records: { type: RecordType; bytes: Buffer }[] = [];
-  if (mark !== undefined) records.push({ type: recordType.mark, bytes: encodeJson(mark) });
-  for (const bytes of encodeEntries(entries)) records.push({ type: recordType.entries, bytes });
-  if (hardState !== undefined) records.push({ type: recordType.hardState, bytes: encodeHardState(hardState) });
-  return records;
+function writeRecords(out: RecordWriter, { mark, entries, hardState }: WalWrite): void {
+  if (mark !== undefined) writeJson(out, 'mark', mark);
+  writeEntries(out, entries);
+  if (hardState !== undefined) writeHardState(out, hardState);
 }
 
 /**
@@ -349,10 +335,11 @@ export async function createSegment(options: WalOptions, head: WalHead, sequence
   const firstIndex = head.lastIndex + 1;
   const file = segmentFile(options.dir, sequence, firstIndex);
   const header = encodeSegmentHeader({ version: walFormatVersion, salt, sequence, firstIndex });
-  const metadata = { type: recordType.metadata, bytes: encodeJson(head.metadata) };
-  const records = [metadata, ...recordsOf({ mark: head.mark, entries: [], hardState: head.hardState })];
-  for (const { type, bytes } of records) sealRecord(bytes, type, header.length, salt);
-  const content = Buffer.concat([header, ...records.map((record) => record.bytes)]);
+  const records = new RecordWriter();
+  records.begin(salt, header.length);
+  writeJson(records, 'metadata', head.metadata);
+  writeRecords(records, { mark: head.mark, entries: [], hardState: head.hardState });
+  const content = Buffer.concat([header, records.finish()]);
   const handle = await createDurably(options.disk, options.dir, file, content, options.fsync);
   return { segment: { file, sequence, firstIndex }, handle, salt, size: content.length };
 }
