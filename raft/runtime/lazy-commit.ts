@@ -24,6 +24,8 @@ export class LazyCommit {
   readonly #host: LazyCommitHost;
   #unwritten: HardState | undefined;
   #unwrittenSinceMs = 0;
+  /** when the commit index must be sent; Infinity if the followers have it */
+  #sendAtMs = Infinity;
   #cancel: (() => void) | undefined;
 
   constructor(host: LazyCommitHost) {
@@ -52,15 +54,21 @@ export class LazyCommit {
   }
 
   afterTurn(): void {
-    const { raw, clock, enter } = this.#host;
-    if (!raw.isCommitUntold) {
-      this.stop();
-      return;
+    if (!this.#host.raw.isCommitUntold) this.#sendAtMs = Infinity;
+    else if (this.#sendAtMs === Infinity) {
+      this.#sendAtMs = this.#host.clock.monotonicMs() + sendDelayMs;
+      this.#cancel ??= this.#host.clock.after(sendDelayMs, () => this.#onTimer());
     }
-    this.#cancel ??= clock.after(sendDelayMs, () => {
-      this.#cancel = undefined;
-      if (raw.isCommitUntold) enter(() => raw.tellCommit());
-    });
+  }
+
+  /** New entries do not cancel the timer, because Node.js wakes up even for a cleared one. So it may fire early. */
+  #onTimer(): void {
+    const { raw, clock, enter } = this.#host;
+    const leftMs = Math.round(this.#sendAtMs - clock.monotonicMs());
+    this.#cancel = leftMs > 0 && leftMs < Infinity ? clock.after(leftMs, () => this.#onTimer()) : undefined;
+    if (leftMs > 0) return;
+    this.#sendAtMs = Infinity;
+    enter(() => raw.tellCommit());
   }
 
   stop(): void {
