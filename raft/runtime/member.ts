@@ -283,12 +283,16 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#wakeIfReady();
   }
 
-  /** Requests a turn only if there is work. Most ticks and heartbeats create no work, so an idle member sleeps. */
+  /** Requests a turn only if there is work, so that an idle member sleeps. A running turn checks that at its end. */
   #wakeIfReady(): void {
-    if (this.#stopping) return;
+    if (this.#stopping || this.#turns.isRunning) return;
+    if (this.#raw.hasReady()) this.#turns.wake();
+    else this.#setTimers();
+  }
+
+  #setTimers(): void {
     this.#leadership.countFiner();
     this.#ticker?.look();
-    if (this.#raw.hasReady()) this.#turns.wake();
   }
 
   #attempt(action: () => void): void {
@@ -303,8 +307,10 @@ export class RaftMember implements RaftNode, TransportEvents {
   #turn(): void {
     this.#reads.startRound();
     if (this.#raw.hasReady()) this.#handle(this.#raw.ready());
-    this.#wakeIfReady();
+    if (this.#stopping) return;
+    this.#setTimers();
     this.#commit.afterTurn();
+    if (this.#raw.hasReady()) this.#turns.wake();
   }
 
   /** Does the work of a Ready. `Ready` documents the required order of the steps. */

@@ -18,6 +18,10 @@ export class TurnScheduler {
     this.#turn = turn;
   }
 
+  get isRunning(): boolean {
+    return this.#running;
+  }
+
   wake(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
