@@ -1,3 +1,5 @@
+// the global `performance` is a getter, which costs as much as reading the clock
+import { performance } from 'node:perf_hooks';
 import { linkedAbort } from './abort.ts';
 import { Beat } from './time/beat.ts';
 

@@ -1,4 +1,12 @@
-import { ConnectionError, defaultFrameBytes, errorCode, frameHeaderBytes, preface, protocolError } from './frame.ts';
+import {
+  ConnectionError,
+  defaultFrameBytes,
+  errorCode,
+  frameHeaderBytes,
+  preface,
+  protocolError,
+  uint32At,
+} from './frame.ts';
 import type { Frame } from './frame.ts';
 
 const nothing = Buffer.alloc(0);
@@ -49,7 +57,7 @@ export class FrameReader {
       }
       const end = at + frameHeaderBytes + length;
       if (end > bytes.length) return this.#keep(bytes.subarray(at), end - at);
-      const streamId = bytes.readUInt32BE(at + 5) & 0x7fffffff;
+      const streamId = uint32At(bytes, at + 5) & 0x7fffffff;
       const payload = bytes.subarray(at + frameHeaderBytes, end);
       take({ type: bytes[at + 3]!, flags: bytes[at + 4]!, streamId, payload });
       at = end;

@@ -86,3 +86,7 @@ export function unpadded({ flags, payload }: Frame): Buffer {
   if (padding === undefined || padding >= payload.length) throw protocolError('the padding is longer than the frame');
   return payload.subarray(1, payload.length - padding);
 }
+
+/** Reads a big-endian number. Unlike `readUInt32BE` it checks nothing, which saves four calls for each frame. */
+export const uint32At = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;

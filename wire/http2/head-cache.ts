@@ -1,3 +1,4 @@
+import { latin1Of } from '../../base/text/latin1.ts';
 import type { HeaderFields, HpackDecoder } from './hpack.ts';
 
 const blocksMax = 32;
@@ -40,7 +41,7 @@ export class HeadCache<Head> {
 
   decode(block: Buffer): DecodedBlock<Head> {
     if (block.length > blockBytesMax) return new DecodedBlock(this.#decoder.decode(block), this.#read);
-    const bytes = block.toString('latin1');
+    const bytes = latin1Of(block);
     if (this.#tableChanges === this.#decoder.tableChanges) {
       const known = this.#known.get(bytes);
       if (known !== undefined) return known;

@@ -41,9 +41,14 @@ export class OutBuffer {
   /** adds the five-byte prefix of a gRPC message: the compression flag (0) and the length */
   messagePrefix(length: number): void {
     this.#reserve(5);
-    this.#chunk[this.#to] = 0;
-    this.#chunk.writeUInt32BE(length, this.#to + 1);
-    this.#to += 5;
+    const chunk = this.#chunk;
+    let at = this.#to;
+    chunk[at++] = 0;
+    chunk[at++] = length >>> 24;
+    chunk[at++] = length >>> 16;
+    chunk[at++] = length >>> 8;
+    chunk[at++] = length;
+    this.#to = at;
     this.#bytes += 5;
   }
 

@@ -1,5 +1,6 @@
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { lookupTable } from '../../../base/lookup-table.ts';
+import { uint32At } from '../../http2/frame.ts';
 import { GrpcError, grpcCode } from '../server.ts';
 
 /** The bytes before each message: a flag for compression, and the length. */
@@ -15,7 +16,7 @@ const decompressors = lookupTable<(bytes: Buffer, options: { maxOutputLength: nu
 /** Returns the message if the frame holds exactly one uncompressed message, as most frames do. */
 export function wholeMessage(data: Buffer): Buffer | undefined {
   const length = data.length - prefixBytes;
-  return length >= 0 && data[0] === 0 && data.readUInt32BE(1) === length ? data.subarray(prefixBytes) : undefined;
+  return length >= 0 && data[0] === 0 && uint32At(data, 1) === length ? data.subarray(prefixBytes) : undefined;
 }
 
 /** Joins the content of a call's DATA frames into messages. */
@@ -76,7 +77,7 @@ export class MessageAssembler implements RequestAssembler {
     }
     let at = 0;
     while (bytes.length - at >= prefixBytes) {
-      const length = bytes.readUInt32BE(at + 1);
+      const length = uint32At(bytes, at + 1);
       if (length > this.#bytesMax) throw tooLarge(length, this.#bytesMax);
       this.#need = prefixBytes + length;
       if (bytes.length - at < this.#need) break;
