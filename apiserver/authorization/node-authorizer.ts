@@ -101,7 +101,7 @@ const podCertificate: Rule = (node, info) => {
 };
 
 /** Allows writes to any Node, because the NodeRestriction admission plugin limits them to the kubelet's own Node. */
-const ownNode: Rule = (node, { verb, subresource, name }) => {
+const nodeObject: Rule = (node, { verb, subresource, name }) => {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? yes : no();
   if (subresource !== '') return no();
   if (['create', 'update', 'patch'].includes(verb)) return yes;
@@ -137,7 +137,7 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['storage.k8s.io/csinodes', csiNode],
   ['resource.k8s.io/resourceslices', slice],
   ['certificates.k8s.io/podcertificaterequests', podCertificate],
-  ['/nodes', ownNode],
+  ['/nodes', nodeObject],
   ['/pods', pod],
 ]);
 

@@ -5,7 +5,7 @@ import { controllerOf } from '../../client/types.ts';
 import type { Informer, KubeObject, ResourceClient } from '../../client/types.ts';
 import { splitKey } from './controller-context.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteByUid } from './delete-exactly.ts';
+import { deleteByUid } from './delete-by-uid.ts';
 import { managedByLabel, serviceNameLabel } from './endpointslice/plan.ts';
 import type { SlicePlan } from './endpointslice/plan.ts';
 import { Expectations } from './expectations.ts';

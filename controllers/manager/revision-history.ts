@@ -7,7 +7,7 @@ import { controllerRevisions } from '../../client/resources.ts';
 import type { Informer, KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
 import { claimObjects, controllerRef } from './claim.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteByUid } from './delete-exactly.ts';
+import { deleteByUid } from './delete-by-uid.ts';
 import { templateHash } from './deployment/template-hash.ts';
 
 /**

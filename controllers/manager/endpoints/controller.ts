@@ -3,7 +3,7 @@ import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf, type KubeObject } from '../../../client/types.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 import { podsOf, podsOfServices } from '../service-index.ts';
 import { hasManagedEndpoints } from '../service-ports.ts';

@@ -8,7 +8,7 @@ import {
   resourceSlices,
 } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { endMsOf, failedStatus, poolsStatus } from './plan.ts';

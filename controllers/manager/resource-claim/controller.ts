@@ -16,7 +16,7 @@ import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { Informer, KubeObject, ResourceClient } from '../../../client/types.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-by-uid.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';

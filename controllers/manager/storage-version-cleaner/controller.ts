@@ -2,7 +2,7 @@ import { identityLabel, identityValue } from '../../../api/storageversion/server
 import { rfc3339 } from '../../../base/clock.ts';
 import { leases, storageVersions } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-by-uid.ts';
 import { periodicController } from '../periodic.ts';
 import { cleanedStatus } from './plan.ts';
 

@@ -1,9 +1,9 @@
 import { AutoCompactor } from './auto-compactor.ts';
 import { CorruptionCheck } from '../corruption/corruption-check.ts';
-import { startDiskReclaimer } from './disk-keeper.ts';
+import { startDiskReclaimer } from './disk-reclaimer.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { startNoSpaceAlarmClearer } from './space-keeper.ts';
+import { startNoSpaceAlarmClearer } from './no-space-alarm.ts';
 
 /**
  * Starts a member's periodic tasks: auto compaction, corruption checks, clearing NOSPACE, and reclaiming disk space.

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
-import { isWasteful, startDiskReclaimer } from './disk-keeper.ts';
+import { isWasteful, startDiskReclaimer } from './disk-reclaimer.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
 
