@@ -141,7 +141,7 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['/pods', pod],
 ]);
 
-/** Gives kubelets the permissions of the role system:node, but only for objects that are related to their node. */
+/** Gives kubelets the permissions of the role system:node. For the resources in `rules`, those rules decide. */
 export const nodeAuthorizer = (paths: NodePaths): Authorizer => ({
   authorize(user: User, info: RequestInfo): Decision | Promise<Decision> {
     const node = nodeIdentity(user);

@@ -1,4 +1,4 @@
-/** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' messages. */
+/** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' messages where it has one. */
 import { existsSync, readFileSync } from 'node:fs';
 import {
   aggregateText,

@@ -10,7 +10,7 @@ export function folderCluster(place: ClusterPlace): Layout | undefined {
     dataDir = dataDirOf(place);
     return isNamed || existsSync(dataDir) ? loadState(dataDir) : undefined;
   } catch (error) {
-    // the command may target another cluster, so an unusable one in this folder is no error
+    // ignore a broken cluster in this folder, because the command may target another one
     if (!isNamed && (dataDir !== undefined || error instanceof NoAccessError)) return undefined;
     throw error;
   }

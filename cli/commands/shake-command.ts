@@ -12,7 +12,7 @@ export function registerShakeCommand(program: Command): void {
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
     )
-    .option('--time <time>', 'end within this time, such as 5m; the fault plans most likely to find a bug run first')
+    .option('--time <time>', 'time limit, such as 5m; the most promising plans run first')
     .option(
       '--plan <id>',
       'run only this plan, or all plans with this prefix, such as crash or crash:2; may be repeated',

@@ -8,11 +8,11 @@ export const silentTicks = 5;
  * further messages. So `Presence.silentTicks` doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
-/** The longest time until a link notices a silent machine, if it usually takes `silentMs`. */
+/** Returns the maximum of the silence timeout, given its normal value. */
 export const silentMsMax = (silentMs: number): number => (silentMs * silentTicksMax) / silentTicks;
 const pauseTicksMax = 10;
 
-/** `silent`: the channels to the machine are open, but no messages arrive. `closed`: no channel to it is open. */
+/** `silent` and `closed` say why a machine is not up: its messages stopped arriving, or its last channel closed. */
 export type PresenceState = 'up' | 'silent' | 'closed';
 
 /** Tracks whether another machine responds, since when, and when to dial it next. It does no I/O. */

@@ -12,7 +12,7 @@ import { answerOf } from './http-answer.ts';
 const headersTimeoutMs = 10_000;
 /** the time limit for receiving a whole request; responses have no time limit */
 const requestTimeoutMs = 60_000;
-/** longer than clients keep an idle connection, so that none sends a request while we close it */
+/** Clients have a shorter idle timeout, so they close first, and never send on a connection that we are closing. */
 const idleMs = 120_000;
 
 /** Serves HTTP/1.1 on the same port as HTTP/2. The listener detects the protocol, and calls `take` for HTTP/1.1. */

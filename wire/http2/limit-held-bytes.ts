@@ -1,4 +1,4 @@
-/** far more than ordinary clients leave unfinished at one time */
+/** The default memory limit of all connections together. Ordinary clients stay far below it. */
 const heldBytesMax = 1024 * 1024 * 1024;
 
 /**

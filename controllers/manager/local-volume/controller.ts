@@ -47,7 +47,7 @@ const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || want
 function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
-  // A volume that was deleted while bound disappears as soon as its claim does. Remember it, to delete its folder.
+  // If a user deletes a bound volume, it is removed together with its claim. Keep a copy, to delete its folder later.
   const deleted = new Map<string, PersistentVolume>();
   informers.informer(persistentVolumes).addHandlers({
     added: (volume) => void deleted.delete(keyOf(volume)),

@@ -81,9 +81,9 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
       volume?.persistentVolumeClaim &&
       suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath))
     ) {
-      const group =
-        suspect.pod.spec?.securityContext?.fsGroup === undefined ? "the pod's securityContext.fsGroup, or " : '';
-      const advice = guess(`Set ${group}runAsUser to the owner of the files.`);
+      const hasGroup = suspect.pod.spec?.securityContext?.fsGroup !== undefined;
+      const first = hasGroup ? 'Set' : 'Set securityContext.fsGroup on the pod, or set';
+      const advice = guess(`${first} runAsUser to the owner of the files.`);
       return { why: `The container's user lacks permission for ${title} at ${mountPath}.`, advice, field };
     }
     const path = absent.find((each) => each.startsWith(`${mountPath}/`) && !isInInner(each, mountPath));

@@ -142,7 +142,7 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/ended/, { ...secret('user=a\nhunter2\n'), log: 'hunter2: connection refused' }],
   [/guess: move HOST above URL/, env({ URL: 'http://$(HOST)', HOST: 'db' })],
   [/defines no variable PROT/, { ...env({ PORT: 80 }, ['$(PROT)']), log: 'bad port $(PROT)' }],
-  [/needs the variable DB_URL.*It sets DB_URI/, { ...env({ DB_URI: 'x' }), log: "KeyError: 'DB_URL'" }],
+  [/needs the variable DB_URL.*The pod sets DB_URI/, { ...env({ DB_URI: 'x' }), log: "KeyError: 'DB_URL'" }],
   [/needs the variable API_KEY/, { log: 'FATAL: environment variable API_KEY is not set' }],
   [/needs the variable TOKEN/, { log: 'Missing required env var: TOKEN' }],
   [/write db\.data/, { ...service('db', 'data'), log: 'Error: getaddrinfo ENOTFOUND db' }],

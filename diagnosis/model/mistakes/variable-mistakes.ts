@@ -57,7 +57,7 @@ export function absenceMistakes(suspect: Suspect): Mistake[] {
       variables.map((each) => each.name),
     );
     return {
-      why: `The program needs the variable ${name}, which the pod does not set.${similar ? ` It sets ${similar}.` : ''}`,
+      why: `The program needs the variable ${name}, which the pod does not set.${similar ? ` The pod sets ${similar}.` : ''}`,
       advice: similar ? guess(`Rename ${similar}, or add ${name} to env.`) : `Add ${name} to env.`,
       field: variables.find((each) => each.name === similar)?.field ?? `${suspect.path}.env`,
     };

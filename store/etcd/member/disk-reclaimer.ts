@@ -38,7 +38,7 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped) return;
     const unusedBytes = diskBytes() - sizeBytes;
-    // `diskBytes` lags, so the result of a rewrite shows only during the pause after it
+    // `diskBytes` reports freed space late, so keep lowering `leftBytes` after a rewrite
     leftBytes = Math.min(leftBytes, unusedBytes);
     if (clock.monotonicMs() - lastMs < againAfterMs) return;
     if (unusedBytes > leftBytes + spareBytes && isWasteful(diskBytes(), sizeBytes)) void tidy();
