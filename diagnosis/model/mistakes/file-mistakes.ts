@@ -51,7 +51,8 @@ function absentPaths({ lines, container }: Suspect): string[] {
     // drop prefixes such as `/run.sh: line 3`, because they name the running script, not the missing file
     .map((line) => line.replaceAll(/(?<!\S)\S+:( line)? ?\d+\b/g, ''))
     .flatMap((line) => line.match(/(?<![\w:/.])\.?\/[\w./@+-]*\w/g) ?? []);
-  return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
+  const folder = container.workingDir?.replace(/\/+$/, '') ?? '.';
+  return paths.map((path) => (path.startsWith('.') ? folder + path.slice(1) : path));
 }
 
 /** Diagnoses misconfigured volume mounts that explain a file error in the container's log. */

@@ -57,11 +57,11 @@ const env = (values: object, args?: string[]): Case => ({
   container: { args, env: Object.entries(values).map(([name, value]) => ({ name, value: String(value) })) },
 });
 const command = (...words: string[]): Case => ({ container: { command: words } });
-const service = (name: string, namespace = 'shop') => ({
+const service = (name: string, namespace = 'shop', clusterIP = '10.96.0.7') => ({
   objects: [
     objectOf('v1/Service', name, {
       metadata: { namespace },
-      spec: { clusterIP: '10.96.0.7', ports: [{ port: 5432 }] },
+      spec: { clusterIP, ports: [{ port: 5432 }] },
     }),
   ],
 });
@@ -120,6 +120,13 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/ends with a Windows line ending/, secret('hunter2\r\n')],
   [/base64 twice/, secret(btoa('hunter2'))],
   [/quotes or spaces/, secret('"hunter2"')],
+  [/DB_PORT=tcp:..\[fd00::7\]:5432/, { ...service('db', 'shop', 'fd00::7'), log: 'bad: tcp://[fd00::7]:5432' }],
+  [/needs the variable DEBUG/, { log: 'DEBUG is not set' }],
+  ...['/app', '/app/'].map((workingDir): [RegExp, Case] => {
+    const { container, ...rest } = config({ mountPath: '/app/c' });
+    const log = 'open ./c/config.yml: no such file or directory';
+    return [/\/app\/c\/config\.yml/, { ...rest, container: { ...container, workingDir }, log }];
+  }),
   [/DB_PORT=tcp.*enableServiceLinks: false/, { ...service('db'), log: 'invalid port: tcp://10.96.0.7:5432' }],
   [/gets \| as an argument/, command('cat', 'a', '|', 'wc')],
   [/runs only the item after -c/, command('sh', '-c', 'sleep', '100')],
@@ -257,6 +264,7 @@ void t.test('diagnose does not report a correct setting as a mistake', async (t)
     env({ BIG: 'x'.repeat(131_067) }),
     { container: { envFrom: [{ secretRef: { name: 'unreadable' } }] }, log: 'TOKEN is not set' },
     { log: 'WARN LOG_LEVEL is not set' },
+    ...['DEBUG', 'TRACE', 'NOTICE', 'CRITICAL', 'SEVERE'].map((level) => ({ log: `${level} missing cache entry` })),
     secret('9f86d081884c7d659a2feaa0c55ad015'),
     command('sh', '-c', 'echo $HOME $(date) | wc'),
     env({ HOST: 'db', URL: 'http://$(HOST)' }, ['$(URL)', '$$(X)']),

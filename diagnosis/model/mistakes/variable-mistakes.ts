@@ -1,4 +1,5 @@
 import type { Service } from '../../../api/types/core-v1.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
 import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
@@ -16,7 +17,7 @@ export function linkMistakes(suspect: Suspect): Mistake[] {
   return cluster.links(kindIds.Service, namespaceOf(pod)).flatMap(({ namespace, name }) => {
     const { clusterIP, ports: [first] = [] } = cluster.get<Service>(kindIds.Service, namespace, name)?.spec ?? {};
     const variable = `${name.toUpperCase().replaceAll('-', '_')}_PORT`;
-    const value = `${(first?.protocol ?? 'TCP').toLowerCase()}://${clusterIP}:${first?.port}`;
+    const value = `${(first?.protocol ?? 'TCP').toLowerCase()}://${hostPort(clusterIP ?? '', first?.port ?? 0)}`;
     const isShown = suspect.lines.some(
       (line) =>
         (line.includes(value) && !/connect|dial/i.test(line)) ||
@@ -31,7 +32,8 @@ export function linkMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-const variable = String.raw`["'\x60$]?\b([A-Z][A-Z\d]*(?:_[A-Z\d]+)+|(?!ERROR|FATAL|WARN|INFO)[A-Z]{4,})\b["'\x60]?`;
+const level = 'ERROR|FATAL|WARN|INFO|(?:DEBUG|TRACE|NOTICE|CRITICAL|SEVERE)(?=:? missing \\w)';
+const variable = String.raw`["'\x60$]?\b([A-Z][A-Z\d]*(?:_[A-Z\d]+)+|(?!${level})[A-Z]{4,})\b["'\x60]?`;
 const absences = [
   String.raw`${variable}:? (?:env\w* )?(?:var\w* )?(?:is |was )?(?:not (?:set|defined|specified|provided)|unset|undefined|missing|required|empty|must be (?:set|defined|provided)|parameter (?:null or )?not set|unbound variable)`,
   String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
