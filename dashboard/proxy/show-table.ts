@@ -90,6 +90,7 @@ class TableView {
     this.#stop = new AbortController();
     this.#list = undefined;
     this.#sorted = undefined;
+    this.#failure = undefined;
     const { signal } = this.#stop;
     this.#run(signal).catch((error: Error) => {
       if (signal.aborted) return;
