@@ -19,7 +19,7 @@ export class OutboundSnapshot {
     this.#stream = new GrpcStream(target, {
       onMessage: () => {},
       onDrain: () => this.#wake(),
-      onEnd: (code, text) => this.#end(code === grpcCode.ok ? '' : text),
+      onEnd: (code, text) => this.#end(code === grpcCode.ok ? '' : text || `gRPC status ${code}`),
     });
   }
 
