@@ -28,6 +28,10 @@ void t.test("a copy of a running cluster's folder has no processes; a link or a 
   t.strictSame(await processesOf('copy'), { components: [], init: undefined });
   cpSync(at('first'), at('copy'), { recursive: true });
   await t.rejects(resumeComponent(loadState(at('copy')), 'node-1'), /node-1 is not running/);
+  cpSync(at('first'), at('copy'), { recursive: true });
+  noteStart(layout, 'replica-1', process.ppid, 0);
+  t.equal((await processesOf('copy')).init, undefined, 'after the original has restarted its components');
+  noteStart(layout, 'replica-1', pid, 0);
   symlinkSync(at('first'), at('link'));
   t.strictSame(await processesOf('link'), all);
   renameSync(at('first'), at('moved'));

@@ -28,9 +28,22 @@ export function isCopiedRun(runDir: string, name: string, run: RecordedProcess |
   );
 }
 
-/** Deletes a run folder that was copied from a running cluster. It also names that cluster's init processes. */
+/** True if both run folders name one running init process. Those outlive the components, as in an upgrade. */
+function sharesInit(runDir: string, other: string): boolean {
+  return namesIn(join(runDir, 'ground')).some((node) => {
+    const name = join('ground', node, 'first.json');
+    const init = read(runDir, name);
+    return init !== undefined && isCopiedRun(runDir, name, { ...init, runDir: other });
+  });
+}
+
+/** Deletes a run folder that was copied from a running cluster, because it names that cluster's processes. */
 export function forgetCopiedRuns(dataDir: string): void {
   const runDir = join(dataDir, 'run');
-  const names = namesIn(runDir).filter((name) => name.endsWith('.json'));
-  if (names.some((name) => isCopiedRun(runDir, name, read(runDir, name)))) rmSync(runDir, { recursive: true });
+  const isCopied = (name: string): boolean => {
+    const run = read(runDir, name);
+    if (run?.runDir === undefined || run.runDir === runDir) return false;
+    return isCopiedRun(runDir, name, run) || sharesInit(runDir, run.runDir);
+  };
+  if (namesIn(runDir).some((name) => name.endsWith('.json') && isCopied(name))) rmSync(runDir, { recursive: true });
 }
