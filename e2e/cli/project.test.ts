@@ -154,7 +154,23 @@ void t.test('deleting a project stops its cluster; prune keeps that of a moved, 
     (await listed()).map(({ project }) => project),
     [at('moved')],
   );
-  await runIn('moved/src', 'reset');
-  t.notOk(existsSync(at('moved', '.kuorum')));
+});
+
+void t.test('a project that was moved with cp and rm keeps its files and its merged context', async (t) => {
+  await runIn('moved', 'kubeconfig --merge');
+  await runIn('moved', 'down');
+  const aside = 'replica-1.before-restore-20260102T030405Z';
+  mkdirSync(join(realpathSync(at('moved', '.kuorum', 'pki')), '..', aside));
+  writeFileSync(at('moved', '.kuorum', 'kubeconfig'), '# mine\n', { flag: 'a' });
+  cpSync(at('moved'), at('again'), { recursive: true });
+  rmSync(at('moved'), { recursive: true });
+  await runIn('again', 'up --detach');
+  await runIn('.', 'prune --yes');
+  t.ok(existsSync(at('again', '.kuorum', aside)));
+  t.match(readFileSync(at('again', '.kuorum', 'kubeconfig'), 'utf8'), /# mine/);
+  t.match(readFileSync(at('.kube', 'config'), 'utf8'), /client-key-data/);
+  await runIn('again/src', 'reset');
+  t.notMatch(readFileSync(at('.kube', 'config'), 'utf8'), /client-key-data/);
+  t.notOk(existsSync(at('again', '.kuorum')));
   t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);
 });

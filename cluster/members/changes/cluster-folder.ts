@@ -16,7 +16,14 @@ import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
 import type { ClusterFolder } from '../../state/project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
-import { isProjectUnreachable, noteOrigin, originOf, originalOf, projectOrigin } from '../../state/project/origin.ts';
+import {
+  hasLostProject,
+  isProjectUnreachable,
+  noteOrigin,
+  originOf,
+  originalOf,
+  projectOrigin,
+} from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
 import { refuseRoot } from '../../state/folders/cluster-owner.ts';
@@ -37,6 +44,10 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
   return dataDir === folder && isDefault && !isDataDirItself(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
 }
 
+const copiedNames = /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/;
+/** the user's edits, the list of merged contexts, and the replica data that was set aside */
+const movedNames = /^(kubeconfig|merged\.json|replica-\d+\.[\w-]+-\d{8}T\d{6}Z(-\d+)?)$/;
+
 /**
  * A copied project folder still links to the original's cluster, so this copies the cluster too. The copy's nodes start
  * from scratch, and users' kubeconfigs keep pointing to the original cluster.
@@ -56,9 +67,9 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     const to = freeDataDir(folder);
     await removeAsRoot([to]); // remove the remains of an interrupted copy
     makeFolderSync(to, 0o700);
-    const names = namesIn(from).filter((name) =>
-      /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/.test(name),
-    );
+    // the project may have been moved with `cp` and `rm`; `kuorum prune` then deletes whatever stays behind
+    const isMoved = hasLostProject(from);
+    const names = namesIn(from).filter((name) => copiedNames.test(name) || (isMoved && movedNames.test(name)));
     await copyAsRoot(
       names.map((name) => join(from, name)),
       to,
@@ -66,6 +77,7 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
     linkTo(to, folder);
+    if (isMoved) rmSync(layout.mergedFile, { force: true }); // or `prune` would remove those contexts
     say(`This project is a copy of ${dirname(original)}; it now has its own copy of the cluster`);
   };
   await changeCluster(from, copy, say);
