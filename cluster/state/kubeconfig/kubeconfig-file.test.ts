@@ -112,5 +112,7 @@ void t.test('a kubeconfig stays as an editor has saved it, unless it names anoth
   };
   const edits = ['"$&"', "'$&'", '$& # mine'].map((form) => text.replace(layout.balancerUrl, form));
   for (const saved of [...edits, text.replaceAll('\n', '\r\n'), `\uFEFF${text}`]) t.equal(afterUp(saved), saved);
-  t.equal(afterUp(text.replace(layout.balancerUrl, '$&0')), text);
+  for (const form of ['$&0', '"$&', 'https://127.0.0.1:1 # was $& before'])
+    t.equal(afterUp(text.replace(layout.balancerUrl, form)), text, form);
+  t.equal(afterUp(text.replace('server:', 'sever:')), text);
 });

@@ -72,6 +72,10 @@ function withCertificate(text: string, entry: KubeconfigEntry): string {
   }
 }
 
+/** Finds the fields without parsing the YAML, which would slow down each start. Group 2 is the value. */
+const neededField =
+  /\b(?:server|certificate-authority-data|client-certificate-data)["']?:\s+(["']?)([^\s"',{}]+)\1(?=[\s,}]|$)/g;
+
 /** Writes the cluster's kubeconfig. In a valid file it updates only the credentials, to keep the user's edits. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const entry = adminEntry(layout, layout.config.name);
@@ -79,9 +83,9 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
   const pkcs8 = base64(readPkiFile(layout.pkiDir, 'admin.key'));
   const updated = withCertificate(present, entry).replaceAll(pkcs8, entry.key);
-  const words = updated.split(/[\s"',{}]+/);
+  const values = [...updated.matchAll(neededField)].map((found) => found[2]);
   const needed = [entry.server, entry.authority, entry.certificate];
-  const isUsable = hasWholeKubeconfig(layout, present) && needed.every((part) => words.includes(part));
+  const isUsable = hasWholeKubeconfig(layout, present) && needed.every((value) => values.includes(value));
   const text = isUsable ? updated : kubeconfigFor(layout, 'admin');
   if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
 }
