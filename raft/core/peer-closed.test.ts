@@ -60,6 +60,20 @@ void t.test('one broken connection does not depose a leader', (t) => {
   t.end();
 });
 
+void t.test('a leader does not choose a stopped follower as its successor, even if its log is the longest', (t) => {
+  const group = new CheckedGroup(seededRandom(1), 5, 0, { heartbeatTicks, electionTicks });
+  const { node } = group.member('1');
+  node.campaign('test');
+  group.settle();
+  group.cut.add('3>1').add('4>1').add('5>1');
+  node.propose(Uint8Array.of(1));
+  group.settle();
+  t.equal(node.bestSuccessor(), '2');
+  node.peerClosed('2');
+  t.equal(node.bestSuccessor(), '3');
+  t.end();
+});
+
 void t.test('an idle leader does not choose a follower that has just stopped as its successor', (t) => {
   const group = new CheckedGroup(seededRandom(1), 5, 0, { heartbeatTicks, electionTicks });
   const { node } = group.member('1');

@@ -23,7 +23,10 @@ export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | 
   return undefined;
 }
 
-/** Returns the live voter with the longest log, which can take over leadership soonest; '' if there is none. */
+/**
+ * Returns the live voter that can take over leadership soonest; '' if there is none. It prefers voters to which entries
+ * are flowing, and among those the one with the longest log.
+ */
 export function bestSuccessor(raft: Raft): NodeId {
   let best = { id: '', match: -1, replicates: false };
   for (const id of raft.role === 'leader' ? raft.tracker.voters() : []) {
@@ -31,8 +34,8 @@ export function bestSuccessor(raft: Raft): NodeId {
     if (id === raft.id || !peer?.isAlive) continue;
     // A peer whose connection has closed counts as alive for up to two election timeouts, but is probed at once.
     const replicates = peer.state === 'replicate';
-    const winsTie = peer.match === best.match && replicates && !best.replicates;
-    if (peer.match > best.match || winsTie) best = { id, match: peer.match, replicates };
+    const isBetter = replicates === best.replicates ? peer.match > best.match : replicates;
+    if (isBetter) best = { id, match: peer.match, replicates };
   }
   return best.id;
 }
