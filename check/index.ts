@@ -27,14 +27,12 @@ export interface CheckOptions {
    * limit is ten times as high if the revision-based check could not run.
    */
   readonly searchOperationsMax?: number;
-  /** the number of steps after which the search gives up */
-  readonly searchStepsMax?: number;
   /** liveness is checked only if this is set */
   readonly liveness?: LivenessLimits;
   readonly watches?: WatchOptions;
 }
 const searchOperationsMaxDefault = 2_000;
-const searchStepsMaxDefault = 200_000;
+const searchStepsMax = 200_000;
 
 export interface CheckStats {
   readonly operations: number;
@@ -114,8 +112,7 @@ function runSearch(
   const most = (options.searchOperationsMax ?? searchOperationsMaxDefault) * (known ? 1 : 10);
   if (history.operations.length > most || findings.count > 0) return { search: 'skipped', searchSteps: 0 };
   const model = new EtcdModel(history);
-  const stepsMax = options.searchStepsMax ?? searchStepsMaxDefault;
-  const verdict = checkLinearizability(model, timedOperations(history), { stepsMax });
+  const verdict = checkLinearizability(model, timedOperations(history), { stepsMax: searchStepsMax });
   if (verdict.verdict !== 'violation') {
     return { search: verdict.verdict === 'ok' ? 'ok' : 'undecided', searchSteps: verdict.steps };
   }

@@ -52,14 +52,13 @@ export interface GrpcEtcdClientOptions {
   /** an HTTP proxy for the connections to all other members */
   readonly proxy?: ConnectProxy;
   readonly log?: Log;
-  /** the total timeout of a call, including all retries and failovers; default 10 s */
-  readonly callTimeoutMs?: number;
   /** if true, checks that the store still has the writes that we have seen. If it has lost any, all calls fail */
   readonly checksHistory?: boolean;
 }
 
 const etcdPort = '2379';
-const callTimeoutMsDefault = 10_000;
+/** the total timeout of a call, including all retries and failovers */
+const callTimeoutMs = 10_000;
 /** A member that is cut off from its leader blocks a call for seconds, so we try another member after this time. */
 const attemptTimeoutMs = 2_500;
 const retryDelayMs = 50;
@@ -90,7 +89,6 @@ export function memberUrl(text: string): string {
 export class GrpcEtcdClient implements EtcdClient {
   readonly #endpoints: EtcdEndpoints;
   readonly #log: Log;
-  readonly #callTimeoutMs: number;
   readonly #watches = new Set<EtcdWatch>();
   readonly #history: HistoryCheck | undefined;
   /** set if the store has lost writes or is kine. All later calls fail with this error */
@@ -99,7 +97,6 @@ export class GrpcEtcdClient implements EtcdClient {
 
   constructor(options: GrpcEtcdClientOptions) {
     this.#log = options.log ?? silentLog;
-    this.#callTimeoutMs = options.callTimeoutMs ?? callTimeoutMsDefault;
     const { servers, ownMember, proxy } = options;
     const tls = pemTls(options.tls ?? {});
     const dial = proxy && ((place: TunnelTarget) => new TunnelStream(proxy, place));
@@ -258,7 +255,7 @@ export class GrpcEtcdClient implements EtcdClient {
 
   /** Makes a unary call, with retries and failover. After a lost response, only a `repeatable` call is sent again. */
   async #call(path: string, request: Uint8Array, repeatable: boolean): Promise<Uint8Array> {
-    const deadlineMs = systemClock.monotonicMs() + this.#callTimeoutMs;
+    const deadlineMs = systemClock.monotonicMs() + callTimeoutMs;
     let delayMs = retryDelayMs;
     for (;;) {
       if (this.#closed) throw new EtcdError('closed', 'the connection to the store is closed');

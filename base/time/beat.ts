@@ -43,7 +43,7 @@ export class Beat {
 
   /** Schedules a task, and returns a function that cancels it. With `holds`, the task keeps the process alive. */
   every(periodMs: number, action: () => void, holds = true): () => void {
-    const work = { beats: periodMs / beatMs, action, at: 0, holds };
+    const work = { beats: periodMs / beatMs, action, at: 0 };
     if (holds) this.#holding++;
     const step = steps.find((beats) => work.beats % beats === 0) ?? 1;
     this.#add(work, Math.ceil((this.#nowMs() / beatMs + work.beats) / step) * step);
@@ -118,6 +118,5 @@ interface Periodic {
   /** the period in beats; 0 once it is cancelled */
   beats: number;
   readonly action: () => void;
-  readonly holds: boolean;
   at: number;
 }

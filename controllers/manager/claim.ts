@@ -23,8 +23,6 @@ export interface Claim<T extends KubeObject, O extends KubeObject> {
   readonly matcher: LabelMatcher;
   readonly candidates: readonly T[];
   readonly resource: ResourceClient<T>;
-  /** returns false for matching orphans that the owner must not adopt, for example finished pods */
-  mayAdopt?(object: T): boolean;
   /** added to adopted objects and removed from released ones */
   readonly finalizer?: string;
 }
@@ -54,7 +52,7 @@ export async function claimObjects<T extends KubeObject, O extends KubeObject>(c
     const decision = claimDecision(claim.owner, object, claim.matcher.matches(object.metadata?.labels));
     if (decision === 'keep') kept.push(object);
     else if (decision === 'release') await release(claim, object);
-    else if (decision === 'adopt' && (claim.mayAdopt?.(object) ?? true)) {
+    else if (decision === 'adopt') {
       // Before the first adoption, get the owner from the API server: the cache may not show its deletion yet.
       ownerChecked ??= assertOwnerStays(claim);
       await ownerChecked;

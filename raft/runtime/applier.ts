@@ -58,10 +58,6 @@ export class Applier {
     return this.#busy !== undefined;
   }
 
-  get queued(): number {
-    return this.#queue.length;
-  }
-
   /** The configuration after all entries up to `index`. */
   confStateAt(index: LogIndex): ConfState {
     return this.#configurations.findLast((c) => c.index <= index)?.confState ?? this.#configurations[0]!.confState;

@@ -11,8 +11,6 @@ export interface HuntLimits {
   readonly simulation?: Simulation | undefined;
   /** the simulated time of each seed; undefined for the simulation's default */
   readonly seconds?: number | undefined;
-  /** the real-time limit for one seed. A seed that exceeds it is reported as a hang, which counts as finding the bug */
-  readonly seedTimeoutMs?: number;
 }
 
 export interface Hunt {
@@ -26,7 +24,8 @@ export interface Hunt {
   readonly text?: string | undefined;
 }
 
-const seedTimeoutMsDefault = 60_000;
+/** A seed that takes longer in real time is reported as a hang, which counts as finding the bug. */
+const seedTimeoutMs = 60_000;
 
 /** Returns the checker's name. For a Raft invariant, the name comes from the message. */
 export function checkerOf({ kind, text }: NonNullable<SeedLine['violation']>): string {
@@ -45,7 +44,7 @@ export async function huntBug(bug: Bug | undefined, limits: HuntLimits): Promise
 }
 
 async function runSeeds(bundle: string, limits: HuntLimits): Promise<Hunt> {
-  const { maxSeeds, seconds, seedTimeoutMs = seedTimeoutMsDefault } = limits;
+  const { maxSeeds, seconds } = limits;
   const started = performance.now();
   const args = ['--enable-source-maps', bundle, '1', String(maxSeeds), ...(seconds ? [String(seconds)] : [])];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });

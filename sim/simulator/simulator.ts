@@ -42,7 +42,7 @@ export class SeededSimulator implements Simulator {
     const random = randomStream(seed, 'world');
     const encode = random.below(encodeOneIn) === 0;
     this.turnUsMax = turnUsChoices[random.below(turnUsChoices.length)]!;
-    this.network = new SimNetwork(this.queue, seed, options.encodeMessages ?? encode);
+    this.network = new SimNetwork(this.queue, seed, encode);
     this.invariants = options.invariants === false ? undefined : new RaftInvariants();
     this.cluster = new Cluster(this, options.members ?? 3);
   }

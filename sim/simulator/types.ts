@@ -39,8 +39,6 @@ export interface SimulatorOptions {
   readonly segmentBytes?: number;
   /** checks Raft's invariants after every call into a member's Raft core; default true */
   readonly invariants?: boolean;
-  /** encodes and decodes peer messages as on a real network, which is slower; by default true for one seed in 8 */
-  readonly encodeMessages?: boolean;
   /** a member that fails runs its `stop` before it exits; by default it exits at once */
   readonly stopsAfterFailure?: boolean;
   /** no trace by default */

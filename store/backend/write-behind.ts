@@ -17,8 +17,6 @@ export interface WriteBehindOptions {
   readonly bufferBytesMax?: number;
   /** default 5000 */
   readonly syncEveryMs?: number;
-  /** default 10,000 */
-  readonly syncEveryIndexes?: number;
 }
 
 interface Group {
@@ -36,6 +34,7 @@ interface Group {
 /** a batch that reaches this size accepts no more changes */
 const batchBytes = 2 * 1024 * 1024;
 const opOverheadBytes = 32;
+const syncEveryIndexes = 10_000;
 /** how long a batch collects changes; it is written sooner if it is large enough, or if a caller waits for it */
 const gatherMs = 1_000;
 const gatherBytes = 256 * 1024;
@@ -210,7 +209,7 @@ export class WriteBehind {
       this.#commitsWritten = group.commit;
       this.#queuedBytes -= group.bytes;
       if (this.#queuedBytes <= this.#bufferBytesMax / 2) this.#releaseWaiters();
-      if (this.#written - this.#durable >= (this.#options.syncEveryIndexes ?? 10_000)) this.#startSync();
+      if (this.#written - this.#durable >= syncEveryIndexes) this.#startSync();
     }
   }
 

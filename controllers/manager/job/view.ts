@@ -33,9 +33,7 @@ export interface JobView extends JobFacts {
   /** the number of successes, including those that the Job's status has not counted yet */
   readonly succeeded: number;
   readonly failed: number;
-  /** `status.completedIndexes` of an Indexed Job */
-  readonly countedIndexes: IndexSet;
-  /** `countedIndexes` plus the successes that are not in the status yet */
+  /** `status.completedIndexes` of an Indexed Job, plus the successes that are not in the status yet */
   readonly succeededIndexes: IndexSet;
   /** undefined unless the Job has a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
@@ -119,7 +117,6 @@ export function observeJob(facts: JobFacts): JobView {
       (status?.failed ?? 0) +
       failed.filter((pod) => isCounted(spec?.podFailurePolicy, pod)).length +
       (uncounted.failed?.length ?? 0),
-    countedIndexes,
     succeededIndexes,
     failedIndexes,
     replaced: failedIndexes
