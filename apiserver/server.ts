@@ -49,8 +49,7 @@ import { kineRefusal } from './storage/kine.ts';
 import { keyPrefixOf, Storages } from './objects/storages.ts';
 import { requestTimeoutMsDefault } from './request/request-deadline.ts';
 import { resourceOfPath } from './registry/resource-of-path.ts';
-import type { ServiceDependencies } from './create-services.ts';
-import { createServices } from './create-services.ts';
+import { createServices, type ServiceDependencies } from './create-services.ts';
 import { createHttpServer } from './create-http-server.ts';
 
 export type { ApiServerOptions };

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../testing/eventually.ts';
-import { createLog } from './log.ts';
-import type { LogFormat } from './log.ts';
+import { createLog, type LogFormat } from './log.ts';
 
 async function written(format?: LogFormat): Promise<string[]> {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-log-'));

@@ -1,7 +1,6 @@
 import { openSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { pino } from 'pino';
-import type { Level, Logger } from 'pino';
+import { pino, type Level, type Logger } from 'pino';
 import { LineWriter } from './line-writer.ts';
 import { messageOf } from './message-of.ts';
 import { readableLine } from './readable-log.ts';

@@ -13,18 +13,14 @@ import { followReadiness } from './cluster/follow-readiness.ts';
 import { prepare } from './parts/prepare.ts';
 import { FaultRunner } from './faults/fault-runner.ts';
 import type { FaultRecord } from './faults/fault-record.ts';
-import { ClientLoad, plainViolation } from './parts/client-load.ts';
-import type { ClientOptions } from './parts/client-load.ts';
+import { ClientLoad, plainViolation, type ClientOptions } from './parts/client-load.ts';
 import { startCommand } from './parts/command-load.ts';
 import { WebLoad } from './load/web-load.ts';
-import { checkOf } from './report/run-result.ts';
-import type { Check, ChaosResult } from './report/run-result.ts';
+import { checkOf, type Check, type ChaosResult } from './report/run-result.ts';
 import { checkFaultsHappened, judge } from './report/verdict.ts';
-import { Run } from './run.ts';
-import type { Part, RunEnvironment } from './run.ts';
+import { Run, type Part, type RunEnvironment } from './run.ts';
 import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
-import { hasFaultOf, requiredFaults } from './scenario/scenario.ts';
-import type { Scenario } from './scenario/scenario.ts';
+import { hasFaultOf, requiredFaults, type Scenario } from './scenario/scenario.ts';
 import { pause, secondsText } from './waits.ts';
 
 export interface ChaosOptions extends RunEnvironment {

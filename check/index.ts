@@ -1,22 +1,18 @@
 /** Runs all checks on a client history. The same history always gives the same report. */
-import { ByRevision, deriveRevisions } from './linearizability/by-revision.ts';
-import type { Claims } from './linearizability/by-revision.ts';
-import { checkConverged, checkLiveness } from './converged.ts';
-import type { LivenessLimits } from './converged.ts';
+import { ByRevision, deriveRevisions, type Claims } from './linearizability/by-revision.ts';
+import { checkConverged, checkLiveness, type LivenessLimits } from './converged.ts';
 import { describeModelOperation, EtcdModel, stateAfter, timedOperations } from './linearizability/etcd-model.ts';
 import type { History } from './history.ts';
 import { checkLeaseLives } from './leases/lease-lives.ts';
 import { LeaseTimes } from './lease-times.ts';
 import { checkLinearizability } from './linearizability/linearizability.ts';
 import { checkLocks } from './leases/locks.ts';
-import { Findings } from './report.ts';
-import type { Violation } from './report.ts';
+import { Findings, type Violation } from './report.ts';
 import { Refusals } from './refusals.ts';
 import { checkSerializable } from './linearizability/serializable.ts';
 import { sightingsIn } from './sightings.ts';
 import { Timeline } from './timeline.ts';
-import { checkWatches } from './watches/watch.ts';
-import type { WatchOptions } from './watches/watch.ts';
+import { checkWatches, type WatchOptions } from './watches/watch.ts';
 
 export type { History, Operation, RevisionRecord, Watch, WatchResponse } from './history.ts';
 export type { Violation } from './report.ts';

@@ -1,6 +1,5 @@
 import { addToGroup } from '../base/grouped.ts';
-import { noLease } from './history.ts';
-import type { History, LeaseName, Operation, Time } from './history.ts';
+import { noLease, type History, type LeaseName, type Operation, type Time } from './history.ts';
 
 /** A lease grant that succeeded, or whose outcome is unknown. */
 export interface Grant {

@@ -1,8 +1,7 @@
 import { partitionPoint } from '../base/partition-point.ts';
 import { describeKv } from './describe.ts';
 import { sameKv } from './difference.ts';
-import { inRange } from './evaluate.ts';
-import type { View } from './evaluate.ts';
+import { inRange, type View } from './evaluate.ts';
 import type { Event, History, Key, Kv, RevisionRecord } from './history.ts';
 
 /** The value that a key has from `revision` on. */

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { checkHistory } from './index.ts';
-import type { CheckOptions } from './index.ts';
+import { checkHistory, type CheckOptions } from './index.ts';
 import type {
   DeleteResult,
   Event,
@@ -11,8 +10,7 @@ import type {
   Request,
   TxnResult,
 } from './history.ts';
-import { answer, operation, buildStory, eventResponses } from './testing/story.ts';
-import type { Mutable, Story } from './testing/story.ts';
+import { answer, operation, buildStory, eventResponses, type Mutable, type Story } from './testing/story.ts';
 
 interface Case {
   readonly checker: string;

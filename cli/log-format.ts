@@ -1,5 +1,4 @@
-import { createLog } from '../base/log.ts';
-import type { Log, LogFormat } from '../base/log.ts';
+import { createLog, type Log, type LogFormat } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import type { FlagValues } from './flags/flags.ts';
 

@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Event } from '../api/types/core-v1.ts';
 import { BoundedQueue } from '../base/bounded-queue.ts';
-import type { Clock } from '../base/clock.ts';
-import { elapsedMs, rfc3339, systemClock } from '../base/clock.ts';
-import { silentLog } from '../base/log.ts';
-import type { Log } from '../base/log.ts';
+import { elapsedMs, rfc3339, systemClock, type Clock } from '../base/clock.ts';
+import { silentLog, type Log } from '../base/log.ts';
 import { isNotFound, messageOf } from './api-errors.ts';
 import { apiVersionOf, events } from './resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from './types.ts';

@@ -1,8 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { textOrEmpty } from '../base/system/text-or-empty.ts';
 import { escapedHeaderName } from '../base/http/header-bytes.ts';
-import type { ClientConfig } from './types.ts';
-import type { Impersonation } from './types.ts';
+import type { ClientConfig, Impersonation } from './types.ts';
 
 type Headers = Record<string, string | string[]>;
 

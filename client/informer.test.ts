@@ -1,12 +1,9 @@
 import t from 'tap';
 import type { Test } from 'tap';
-import { sleep, systemClock } from '../base/clock.ts';
-import type { Clock } from '../base/clock.ts';
-import { silentLog } from '../base/log.ts';
-import type { Log } from '../base/log.ts';
+import { sleep, systemClock, type Clock } from '../base/clock.ts';
+import { silentLog, type Log } from '../base/log.ts';
 import { seededRandom } from '../base/random.ts';
-import { InformerFactory, ResourceInformer } from './informer.ts';
-import type { InformerEnvironment } from './informer.ts';
+import { InformerFactory, ResourceInformer, type InformerEnvironment } from './informer.ts';
 import { createKubeClient } from './kube-client.ts';
 import { configMaps, podGroups } from './resources.ts';
 import { eventually } from '../testing/eventually.ts';

@@ -1,9 +1,7 @@
 import { decodeResourceList } from './resource-list.ts';
-import { silentLog } from '../base/log.ts';
-import type { Log } from '../base/log.ts';
+import { silentLog, type Log } from '../base/log.ts';
 import { isExpired, isForbidden, isPathNotFound, messageOf } from './api-errors.ts';
-import { ListWatch } from './list-watch.ts';
-import type { Follower, ListWatchEnvironment } from './list-watch.ts';
+import { ListWatch, type Follower, type ListWatchEnvironment } from './list-watch.ts';
 import { ObjectCache } from './lister.ts';
 import { apiVersionOf, groupPath } from './resources.ts';
 import { keyOf } from './types.ts';

@@ -1,6 +1,5 @@
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { createServer as createTcpServer } from 'node:net';
+import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 import t from 'tap';
 import type { Test } from 'tap';
 import { sleep } from '../base/clock.ts';
@@ -10,8 +9,7 @@ import { parseKubeconfig } from './kubeconfig.ts';
 import { pageBytesMax } from './page-sizer.ts';
 import { configMaps } from './resources.ts';
 import { FakeApiServer } from './testing/fake-api-server.ts';
-import { ApiError } from './types.ts';
-import type { ClientConfig, WatchEvent } from './types.ts';
+import { ApiError, type ClientConfig, type WatchEvent } from './types.ts';
 
 async function fake(test: Test, config: (url: string) => Partial<ClientConfig> = () => ({})) {
   const server = new FakeApiServer([configMaps]);

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import type { Clock } from '../base/clock.ts';
-import { systemClock } from '../base/clock.ts';
+import { systemClock, type Clock } from '../base/clock.ts';
 import { goJson } from '../api/meta/go-text.ts';
 import { omitsManagedFields } from '../api/meta/own-query.ts';
 import type { Status } from '../api/types/meta-v1.ts';

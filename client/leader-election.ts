@@ -1,13 +1,9 @@
 import type { Lease, LeaseSpec } from '../api/types/coordination-v1.ts';
-import type { Clock } from '../base/clock.ts';
-import { rfc3339Micro, sleep, systemClock } from '../base/clock.ts';
-import { silentLog } from '../base/log.ts';
-import type { Log } from '../base/log.ts';
-import { systemRandom } from '../base/random.ts';
-import type { Random } from '../base/random.ts';
+import { rfc3339Micro, sleep, systemClock, type Clock } from '../base/clock.ts';
+import { silentLog, type Log } from '../base/log.ts';
+import { systemRandom, type Random } from '../base/random.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from './api-errors.ts';
-import { witnessCheckMs, waitForWitnessedRenewal } from './lease-witness.ts';
-import type { LeaseWitness } from './lease-witness.ts';
+import { witnessCheckMs, waitForWitnessedRenewal, type LeaseWitness } from './lease-witness.ts';
 import { linkedAbort } from '../base/abort.ts';
 import { leases, resourcePath } from './resources.ts';
 import type { KubeClient } from './types.ts';

@@ -1,12 +1,9 @@
-import type { Clock } from '../base/clock.ts';
-import { sleep, systemClock } from '../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../base/clock.ts';
 import { linkedAbort } from '../base/abort.ts';
-import { systemRandom } from '../base/random.ts';
-import type { Random } from '../base/random.ts';
+import { systemRandom, type Random } from '../base/random.ts';
 import { isExpired } from './api-errors.ts';
 import { Backoff } from './backoff.ts';
-import { ApiError } from './types.ts';
-import type { KubeList, KubeObject, ListOptions, ResourceClient } from './types.ts';
+import { ApiError, type KubeList, type KubeObject, type ListOptions, type ResourceClient } from './types.ts';
 
 const pageItemsDefault = 500;
 const backoffBounds = { baseMs: 100, maxMs: 10_000 };

@@ -1,5 +1,4 @@
-import { controllerOf, keyOf } from './types.ts';
-import type { KubeObject, Lister } from './types.ts';
+import { controllerOf, keyOf, type KubeObject, type Lister } from './types.ts';
 
 type IndexValues<T> = (object: T) => string[];
 

@@ -1,6 +1,5 @@
 import { chown, realpath, rm, stat, writeFile } from 'node:fs/promises';
-import { Agent, ProxyAgent, fetch } from 'undici';
-import type { RequestInit } from 'undici';
+import { Agent, ProxyAgent, fetch, type RequestInit } from 'undici';
 import { Scalar, isMap, isSeq, parseDocument } from 'yaml';
 import { decodeShape, type Decoded, type Shape } from '../base/json-shape.ts';
 import { sleep } from '../base/clock.ts';

@@ -1,20 +1,16 @@
 import { sharedContext } from '../base/crypto/client-pem.ts';
-import type { Clock } from '../base/clock.ts';
-import { sleep } from '../base/clock.ts';
+import { sleep, type Clock } from '../base/clock.ts';
 import { seenVersionHeader } from '../api/extensions/seen-header.ts';
 import { version } from '../base/version.ts';
-import { answerParser } from './answer-parser.ts';
-import type { JsonParser } from './answer-parser.ts';
+import { answerParser, type JsonParser } from './answer-parser.ts';
 import { apiErrorFrom, messageOf } from './api-errors.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
-import { NotSentError } from './http/http-exchange.ts';
-import type { HttpAnswer, HttpRequest } from './http/http-exchange.ts';
+import { NotSentError, type HttpAnswer, type HttpRequest } from './http/http-exchange.ts';
 import { identityHeaders } from './identity-headers.ts';
 import { linkedAbort } from '../base/abort.ts';
 import { ServerConnection } from './http/server-connection.ts';
-import { ApiError } from './types.ts';
-import type { ClientConfig } from './types.ts';
+import { ApiError, type ClientConfig } from './types.ts';
 
 /** The maximum size of a buffered response. */
 const responseBytesMax = 512 * 1024 * 1024;

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '../base/message-of.ts';
 import { environmentProxy } from '../base/net/environment-proxy.ts';
 import { inClusterConfig, inClusterNamespace } from './in-cluster-config.ts';
-import { connectionOf, KubeconfigError, readKubeconfig } from './kubeconfig.ts';
-import type { Kubeconfig } from './kubeconfig.ts';
+import { connectionOf, KubeconfigError, readKubeconfig, type Kubeconfig } from './kubeconfig.ts';
 import type { ClientConfig } from './types.ts';
 
 export interface UsersCluster {

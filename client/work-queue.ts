@@ -1,7 +1,5 @@
-import type { Clock } from '../base/clock.ts';
-import { systemClock } from '../base/clock.ts';
-import { silentLog } from '../base/log.ts';
-import type { Log } from '../base/log.ts';
+import { systemClock, type Clock } from '../base/clock.ts';
+import { silentLog, type Log } from '../base/log.ts';
 import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;

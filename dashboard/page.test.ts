@@ -1,13 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { chromium } from 'playwright-core';
-import type { WebSocketRoute } from 'playwright-core';
+import { chromium, type WebSocketRoute } from 'playwright-core';
 import t from 'tap';
 import { eventually } from '../testing/eventually.ts';
 import { findPeer, skipUnlessInstalled } from '../testing/peers.ts';
 import type { LogLine } from './model/log-lines.ts';
-import { linkPrefix } from './model/messages.ts';
-import type { FromPage, TopicName } from './model/messages.ts';
+import { linkPrefix, type FromPage, type TopicName } from './model/messages.ts';
 import type { TableRequest } from './model/tables.ts';
 
 t.setTimeout(300_000); // busy machines are slow

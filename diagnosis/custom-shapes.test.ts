@@ -1,6 +1,5 @@
 import t from 'tap';
-import { seededRandom } from '../base/random.ts';
-import type { Random } from '../base/random.ts';
+import { seededRandom, type Random } from '../base/random.ts';
 import { ago, objectOf, ownedBy, problemsIn } from './testing/problems-in.ts';
 
 const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)]!;

@@ -1,11 +1,9 @@
 import { Slices } from '../base/time/slices.ts';
 import { brokenSince, causeOf } from './model/causes/object-causes.ts';
 import { isInNamespace } from './model/object.ts';
-import { problemsOf } from './model/problems.ts';
-import type { Broken, Problem } from './model/problems.ts';
+import { problemsOf, type Broken, type Problem } from './model/problems.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
-import { RecordView } from './record/record-view.ts';
-import type { HasAllObjects, Unpacked } from './record/record-view.ts';
+import { RecordView, type HasAllObjects, type Unpacked } from './record/record-view.ts';
 
 /**
  * An object that changed within this time is checked more often, because some problems appear only after a timeout,

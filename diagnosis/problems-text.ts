@@ -1,7 +1,6 @@
 import { systemClock } from '../base/clock.ts';
 import type { KubeClient } from '../client/types.ts';
-import { diagnose } from './diagnosis.ts';
-import type { Scope } from './diagnosis.ts';
+import { diagnose, type Scope } from './diagnosis.ts';
 import { findingTexts } from './finding-text.ts';
 import type { Reading } from './read-cluster.ts';
 

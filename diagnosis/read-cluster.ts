@@ -1,11 +1,9 @@
 import pLimit from 'p-limit';
 import { messageOf } from '../base/message-of.ts';
 import { isForbidden } from '../client/api-errors.ts';
-import { discoverResources } from '../client/discovery.ts';
-import type { DiscoveredResource } from '../client/discovery.ts';
+import { discoverResources, type DiscoveredResource } from '../client/discovery.ts';
 import { apiVersionOf } from '../client/resources.ts';
-import { ApiError } from '../client/types.ts';
-import type { KubeClient } from '../client/types.ts';
+import { ApiError, type KubeClient } from '../client/types.ts';
 import { kindId } from './model/kinds.ts';
 import type { AnyObject } from './model/object.ts';
 import { ClusterRecord } from './record/cluster-record.ts';

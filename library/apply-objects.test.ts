@@ -1,7 +1,6 @@
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
-import { ApiError } from '../client/types.ts';
-import type { KubeClient } from '../client/types.ts';
+import { ApiError, type KubeClient } from '../client/types.ts';
 import { applyObjects } from './apply-objects.ts';
 
 function applyFailing(failure: Error): Promise<void> {

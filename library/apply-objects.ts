@@ -6,8 +6,7 @@ import { pollUntil } from '../base/time/poll-until.ts';
 import { UserError } from '../base/user-error.ts';
 import { ifFound, isNotFound } from '../client/api-errors.ts';
 import { groupPath } from '../client/resources.ts';
-import { ApiError } from '../client/types.ts';
-import type { KubeClient, KubeObject, ResourceRef } from '../client/types.ts';
+import { ApiError, type KubeClient, type KubeObject, type ResourceRef } from '../client/types.ts';
 import type { FoundObject } from './read-manifests.ts';
 import { differences } from './testkit/differences.ts';
 

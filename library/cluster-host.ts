@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { UserError } from '../base/user-error.ts';
 import { componentEnvironment, exitMessage, ownProgram } from '../cluster/process.ts';

@@ -6,8 +6,7 @@ import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
-import { ApiError } from '../client/types.ts';
-import type { KubeClient } from '../client/types.ts';
+import { ApiError, type KubeClient } from '../client/types.ts';
 import {
   Cluster,
   PeerNetwork,

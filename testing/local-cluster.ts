@@ -1,12 +1,10 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Cluster as OpenCluster } from '../cluster/cluster.ts';
-import type { ClusterStatus } from '../cluster/cluster.ts';
+import { Cluster as OpenCluster, type ClusterStatus } from '../cluster/cluster.ts';
 import { findPeer } from './peers.ts';
 import { freePortBlock } from './ports.ts';
 

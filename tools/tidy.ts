@@ -97,6 +97,19 @@ const files = execFileSync(
   .split('\n')
   .filter((file) => file !== '' && existsSync(file) && !file.includes('generated') && !file.startsWith('api/types/'));
 
+/** Returns the numbers of the import lines that would fit into an earlier import of the same module. */
+function mergeableImports(lines: readonly string[]): number[] {
+  const earlier = new Map<string, string[]>();
+  return lines.flatMap((line, i) => {
+    const [, type = '', list = '', from] = /^import (type )?\{ (.*) \} from ('.*');$/.exec(line) ?? [];
+    if (from === undefined) return [];
+    const before = earlier.get(from) ?? [];
+    const names = [...before, ...list.split(', ').map((name) => type + name)];
+    earlier.set(from, names);
+    return before.length > 0 && `import { ${names.join(', ')} } from ${from};`.length <= 120 ? [i + 1] : [];
+  });
+}
+
 const problems: string[] = [];
 for (const file of files) {
   const text = readFileSync(file, 'utf8');
@@ -110,6 +123,8 @@ for (const file of files) {
       if (rule.pattern.test(line)) problems.push(`${file}:${i + 1}: ${rule.what}`);
     });
   }
+  for (const line of file.endsWith('.mjs') ? [] : mergeableImports(lines))
+    problems.push(`${file}:${line}: imports a module again; write one import, with \`type\` before each type`);
   for (const [i, line] of isShipped(file) ? lines.entries() : []) {
     const problem = wallClockProblem(file, line);
     if (problem !== undefined) problems.push(`${file}:${i + 1}: ${problem}`);

@@ -1,5 +1,4 @@
-import type { CelType } from './types.ts';
-import { parseType, splitTopLevel, typeOf } from './types.ts';
+import { parseType, splitTopLevel, typeOf, type CelType } from './types.ts';
 import type { CelValue } from './values.ts';
 
 /** The code of a CEL function. It reports a failure by throwing an EvaluationError. */

@@ -2,8 +2,7 @@ import t from 'tap';
 import { StatusError } from '../meta/status.ts';
 import { parseGroupVersion } from '../schema/schema.ts';
 import { readTestdata } from '../testdata/read-testdata.ts';
-import { decodeBody, decodePatched, normalizeObject, parseObject } from './body.ts';
-import type { FieldValidation } from './body.ts';
+import { decodeBody, decodePatched, normalizeObject, parseObject, type FieldValidation } from './body.ts';
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 const pod = { group: '', version: 'v1', kind: 'Pod' };

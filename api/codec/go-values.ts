@@ -3,8 +3,7 @@
  * this form, so that our responses match kube-apiserver's. Null or empty optional fields are left out, but an empty
  * struct (`status: {}`) and an empty required list (`containers: null`) are written.
  */
-import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
-import { structOf } from '../schema/schema.ts';
+import { structOf, type SchemaField, type StructSchema, type TypeNode } from '../schema/schema.ts';
 
 /** Marks a field that Go leaves out of the JSON. */
 export const omitted: unique symbol = Symbol('omitted');

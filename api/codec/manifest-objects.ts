@@ -5,8 +5,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { isObject } from '../../base/json-object.ts';
 import { JsonSyntaxError } from './json-scanner.ts';
-import { parseYamlDocuments } from './yaml.ts';
-import type { ParsedYaml } from './yaml.ts';
+import { parseYamlDocuments, type ParsedYaml } from './yaml.ts';
 
 export interface ManifestObject {
   readonly apiVersion: string;

@@ -8,8 +8,7 @@ import { bytesToBase64 } from '../meta/base64.ts';
 import { setOwn } from '../meta/clone.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime } from '../meta/time.ts';
-import type { StructSchema, TypeNode } from '../schema/schema.ts';
-import { emptyMessage, jsonSchemaType, structOf } from '../schema/schema.ts';
+import { emptyMessage, jsonSchemaType, structOf, type StructSchema, type TypeNode } from '../schema/schema.ts';
 import { fieldValue, finishStruct, omitted, writableInteger } from './go-values.ts';
 import { nestingMax, parseJson } from './json-scanner.ts';
 

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { applyDefaults } from '../kinds/apply-defaults.ts';
 import { fromHex, readTestdata, toHex } from '../testdata/read-testdata.ts';
-import { parseGroupVersion } from '../schema/schema.ts';
-import type { GroupVersionKind } from '../schema/schema.ts';
+import { parseGroupVersion, type GroupVersionKind } from '../schema/schema.ts';
 import { decodeBody } from './body.ts';
 import {
   decodeObject,

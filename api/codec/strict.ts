@@ -8,8 +8,7 @@ import { largeIntegerOf } from '../meta/large-integer.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime, isNormalTime, parseMicroTime, parseTime, zeroTimeSeconds } from '../meta/time.ts';
-import type { StructSchema, TypeNode } from '../schema/schema.ts';
-import { jsonSchemaType, structOf } from '../schema/schema.ts';
+import { jsonSchemaType, structOf, type StructSchema, type TypeNode } from '../schema/schema.ts';
 import { fieldValue, finishStruct, omitted, writableInteger, zeroOf } from './go-values.ts';
 import { JsonNumber, plain } from './json-scanner.ts';
 

@@ -1,8 +1,6 @@
 /** Validates IP addresses and CIDR blocks like Kubernetes. */
-import { formatIp, masked, parseCidr, parseIp } from '../../base/net/ip-address.ts';
-import type { IpAddress } from '../../base/net/ip-address.ts';
-import { invalid } from './field-error.ts';
-import type { FieldError } from './field-error.ts';
+import { formatIp, masked, parseCidr, parseIp, type IpAddress } from '../../base/net/ip-address.ts';
+import { invalid, type FieldError } from './field-error.ts';
 
 export { formatIp, masked, parseCidr, parseIp };
 export type { IpAddress };

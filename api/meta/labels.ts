@@ -1,7 +1,6 @@
 /** Label selectors, as text (`a in (b,c),!d`) and as LabelSelector objects. */
 import type { LabelSelector, LabelSelectorRequirement } from '../types/meta-v1.ts';
-import { aggregateText, forbidden, invalid, required } from './field-error.ts';
-import type { FieldError } from './field-error.ts';
+import { aggregateText, forbidden, invalid, required, type FieldError } from './field-error.ts';
 import { isLabelValue, isQualifiedName } from './names.ts';
 
 export type Labels = Readonly<Record<string, string>>;

@@ -1,12 +1,10 @@
 /** Validates metadata on create and update, with Kubernetes' field paths and messages. */
 import type { ObjectMeta, OwnerReference } from '../types/meta-v1.ts';
 import { semanticEqual } from './deep-equal.ts';
-import { forbidden, invalid, required, tooLong } from './field-error.ts';
-import type { FieldError } from './field-error.ts';
+import { forbidden, invalid, required, tooLong, type FieldError } from './field-error.ts';
 import { goQuote } from './go-text.ts';
 import { validateLabels } from './labels.ts';
-import { byteLength, isDns1123Label, isQualifiedName, mapBytes } from './names.ts';
-import type { NameCheck } from './names.ts';
+import { byteLength, isDns1123Label, isQualifiedName, mapBytes, type NameCheck } from './names.ts';
 
 export const fieldImmutable = 'field is immutable';
 /** the maximum total size of all keys and values */

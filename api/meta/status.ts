@@ -2,8 +2,7 @@
  * Status responses with exactly the messages of Kubernetes' apimachinery, because kubectl and controllers parse them.
  */
 import type { Status, StatusCause, StatusDetails } from '../types/meta-v1.ts';
-import { aggregateText, errorBody } from './field-error.ts';
-import type { FieldError } from './field-error.ts';
+import { aggregateText, errorBody, type FieldError } from './field-error.ts';
 import { goQuote } from './go-text.ts';
 
 /** the maximum number of unreadable objects that a StorageReadError lists, as in Kubernetes */

@@ -11,8 +11,7 @@
 import { isObject } from '../../base/json-object.ts';
 import { clone, getOwn, setOwn } from '../meta/clone.ts';
 import { newBadRequest, newUnprocessablePatch, StatusError } from '../meta/status.ts';
-import { structOf } from '../schema/schema.ts';
-import type { SchemaField, TypeNode } from '../schema/schema.ts';
+import { structOf, type SchemaField, type TypeNode } from '../schema/schema.ts';
 import { deleteValues, orderLike, orderMerged, positions, refilled, uniqueValues } from './list-order.ts';
 import { goPlain } from '../meta/go-text.ts';
 

@@ -1,6 +1,5 @@
 import { lookupTable } from '../../base/lookup-table.ts';
-import { matcherOf } from '../meta/labels.ts';
-import type { LabelMatcher, Requirement, SelectorOperator } from '../meta/labels.ts';
+import { matcherOf, type LabelMatcher, type Requirement, type SelectorOperator } from '../meta/labels.ts';
 import type { Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Pod } from '../types/core-v1.ts';
 
 const operators = lookupTable<SelectorOperator>({

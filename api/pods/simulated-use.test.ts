@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Pod } from '../types/core-v1.ts';
-import { loadIn, simulatedCounters, simulatedUse } from './simulated-use.ts';
-import type { Use } from './simulated-use.ts';
+import { loadIn, simulatedCounters, simulatedUse, type Use } from './simulated-use.ts';
 
 const mebibyte = 1024 * 1024;
 const minuteMs = 60_000;

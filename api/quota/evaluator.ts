@@ -1,5 +1,4 @@
-import type { Quantity } from '../meta/quantity.ts';
-import { quantityOf } from '../meta/quantity.ts';
+import { quantityOf, type Quantity } from '../meta/quantity.ts';
 import type { ScopedResourceSelectorRequirement } from '../types/core-v1.ts';
 import type { QuantityList } from '../meta/quantity-list.ts';
 

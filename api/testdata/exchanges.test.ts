@@ -1,6 +1,5 @@
 import t from 'tap';
-import { decodeBody } from '../codec/body.ts';
-import type { JsonObject } from '../codec/body.ts';
+import { decodeBody, type JsonObject } from '../codec/body.ts';
 import { applyDefaults } from '../kinds/apply-defaults.ts';
 import { isObject } from '../../base/json-object.ts';
 import { clone } from '../meta/clone.ts';
@@ -17,8 +16,7 @@ import {
   successStatus,
 } from '../meta/status.ts';
 import { applyPatch, parsePatch, patchMediaTypes } from '../patch/apply-patch.ts';
-import { parseGroupVersion } from '../schema/schema.ts';
-import type { GroupVersionKind } from '../schema/schema.ts';
+import { parseGroupVersion, type GroupVersionKind } from '../schema/schema.ts';
 import { clusterIpOutOfRange, nodePortTaken } from '../kinds/core/service-allocation-errors.ts';
 import { validateCreate } from '../kinds/validate.ts';
 import { readTestdata } from './read-testdata.ts';

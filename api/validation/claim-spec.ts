@@ -1,5 +1,4 @@
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';

@@ -1,5 +1,4 @@
-import { required, tooLong } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { required, tooLong, type FieldError } from '../meta/field-error.ts';
 import { byteLength, isDns1123Subdomain } from '../meta/names.ts';
 import { named } from './field-checks.ts';
 

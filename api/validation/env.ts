@@ -1,6 +1,5 @@
 /** Validates environment variables and their sources. */
-import { invalid, notFound, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { invalid, notFound, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isConfigMapKey, isEnvVarName, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import { containersOf } from '../pods/containers.ts';

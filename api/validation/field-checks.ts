@@ -1,6 +1,5 @@
 /** Field validators that many kinds share. Paths are strings: `spec.containers[0].name`. */
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import {
   isDns1123Label,
   isDns1123Subdomain,

@@ -1,6 +1,5 @@
 /** Validates the pod annotations that the server interprets. Most of them have been replaced by fields. */
-import { forbidden, invalid } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, type FieldError } from '../meta/field-error.ts';
 import { appArmorAnnotation } from '../pods/app-armor.ts';
 import { allContainers, containersOf } from '../pods/containers.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile } from '../types/core-v1.ts';

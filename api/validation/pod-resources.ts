@@ -1,6 +1,5 @@
 /** Validates pod-level resources and resource claims. */
-import { duplicate, forbidden, invalid, notFound, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { duplicate, forbidden, invalid, notFound, required, type FieldError } from '../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { aggregateResources } from '../pods/pod-quantities.ts';

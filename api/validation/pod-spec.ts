@@ -1,6 +1,5 @@
 /** Validates the specs of pods and pod templates. */
-import { duplicate, forbidden, invalid, required, tooLong } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { duplicate, forbidden, invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import { validateIp } from '../meta/ip.ts';
 import { validateLabels } from '../meta/labels.ts';
 import { isDns1123Subdomain, isDns1123SubdomainWithUnderscore, isInRange } from '../meta/names.ts';

@@ -1,6 +1,5 @@
 /** Probes and lifecycle hooks. */
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isHttpHeaderName } from '../meta/names.ts';
 import { validateNonnegative } from '../meta/object-meta.ts';
 import type { HTTPGetAction, Lifecycle, Probe, ProbeHandler, SleepAction } from '../types/core-v1.ts';

@@ -1,6 +1,5 @@
 /** Validates the `clusterTrustBundle` and `podCertificate` sources of projected volumes. */
-import { invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../types/core-v1.ts';

@@ -1,6 +1,5 @@
 /** Defines which resource names are valid in containers and in quotas. */
-import { invalid } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { invalid, type FieldError } from '../meta/field-error.ts';
 import { isQualifiedName } from '../meta/names.ts';
 
 const containerResources = new Set(['cpu', 'memory', 'ephemeral-storage']);

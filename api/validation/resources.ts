@@ -1,6 +1,5 @@
 /** Validates resource requests and limits. */
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { compareQuantities, isWhole, parseQuantity, QuantityError, unitsOf } from '../meta/quantity.ts';
 import type { ResourceRequirements } from '../types/core-v1.ts';
 import { isCounted, isHugePages, mayOvercommit, validateContainerResourceName } from './resource-names.ts';

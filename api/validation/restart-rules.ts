@@ -1,6 +1,5 @@
 /** Validates a container's restart policy and rules, which override the pod's policy. */
-import { notSupported, required, tooMany } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { notSupported, required, tooMany, type FieldError } from '../meta/field-error.ts';
 import type { Container } from '../types/core-v1.ts';
 import { each } from './field-checks.ts';
 

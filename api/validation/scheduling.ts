@@ -1,6 +1,5 @@
 /** Validates scheduling constraints: affinity, tolerations, taints and topology spread. */
-import { duplicate, forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { isLabelValue, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
 import type {

@@ -1,6 +1,5 @@
 /** Security contexts of containers and pods. */
-import { duplicate, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { duplicate, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isInRange } from '../meta/names.ts';
 import { sysctlNamespace } from '../../base/system/sysctl-namespace.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../types/core-v1.ts';

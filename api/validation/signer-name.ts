@@ -1,5 +1,4 @@
-import { invalid, required, tooLong } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import {
   byteLength,
   dns1123LabelMaxLength,

@@ -1,6 +1,5 @@
 /** Validates the volume sources of pods and PersistentVolumes. Each check gets the source and its path. */
-import { invalid, notSupported, required, tooLong } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { invalid, notSupported, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import { isDns1123Subdomain, nameIsDnsSubdomain, rangeMessage } from '../meta/names.ts';
 import type * as core from '../types/core-v1.ts';
 import { dnsLabel, dnsSubdomain, named, noBacksteps, requiredText } from './field-checks.ts';

@@ -1,6 +1,5 @@
 /** Volumes of a pod. */
-import { duplicate, forbidden, invalid, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabels } from '../meta/labels.ts';
 import { isDns1123Subdomain } from '../meta/names.ts';
 import { validateAnnotations } from '../meta/object-meta.ts';

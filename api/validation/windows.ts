@@ -1,6 +1,5 @@
 /** Validates the fields that depend on a pod's operating system, and the Windows options. */
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { byteLength, isDns1123Subdomain } from '../meta/names.ts';
 import { containersOf } from '../pods/containers.ts';
 import type { PodSpec, WindowsSecurityContextOptions } from '../types/core-v1.ts';

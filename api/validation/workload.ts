@@ -1,6 +1,5 @@
 /** Validation that workload kinds share: selector, pod template and replica counts. */
-import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
-import type { FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../meta/labels.ts';
 import { validateNonnegative } from '../meta/object-meta.ts';
 import type { PodTemplateSpec } from '../types/core-v1.ts';

@@ -1,7 +1,6 @@
 import { memoized } from '../../base/memoized.ts';
 import { matcherOfSelector } from '../meta/labels.ts';
-import { compareQuantities, parseQuantity, zeroQuantity } from '../meta/quantity.ts';
-import type { Quantity } from '../meta/quantity.ts';
+import { compareQuantities, parseQuantity, zeroQuantity, type Quantity } from '../meta/quantity.ts';
 import { nodeMatchesSelector } from '../pods/node-selection.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../types/core-v1.ts';
 

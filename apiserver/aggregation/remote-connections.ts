@@ -1,7 +1,6 @@
 import type { Dispatcher } from 'undici';
 import type { UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
-import { clientPemNow } from '../../base/crypto/client-pem.ts';
-import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { clientPemNow, type ClientPem } from '../../base/crypto/client-pem.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { User } from '../../api/meta/user.ts';
 import { escapedHeaderName, headerBytes } from '../../base/http/header-bytes.ts';

@@ -1,7 +1,6 @@
 /** Converts between the selectors of a request and those of a SubjectAccessReview. */
 import { escapeValue, fieldRequirements } from '../../api/meta/fields.ts';
-import { matcherOfSelector, parseLabelSelector, SelectorError } from '../../api/meta/labels.ts';
-import type { SelectorOperator } from '../../api/meta/labels.ts';
+import { matcherOfSelector, parseLabelSelector, SelectorError, type SelectorOperator } from '../../api/meta/labels.ts';
 import type { ResourceAttributes } from '../../api/types/authorization-v1.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 

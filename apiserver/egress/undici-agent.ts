@@ -1,6 +1,5 @@
 import { callbackify } from 'node:util';
-import { Agent, buildConnector, fetch, request } from 'undici';
-import type { Dispatcher, RequestInit, Response } from 'undici';
+import { Agent, buildConnector, fetch, request, type Dispatcher, type RequestInit, type Response } from 'undici';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { unbracketed } from './egress.ts';

@@ -2,10 +2,9 @@
 import { manageUpdate, type FieldScope } from '../../api/apply/field-manager.ts';
 import { checkManagedFields, ManagedFieldsError } from '../../api/apply/managed.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
-import { withoutManagedFields } from '../../api/meta/kube-object.ts';
+import { withoutManagedFields, type KubeObject } from '../../api/meta/kube-object.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { fieldScopeOf, hasWebhook } from './field-scope.ts';
 import type { ObjectWrite } from './object-write.ts';
 import { withFieldScope } from './webhook-scope.ts';

@@ -7,8 +7,7 @@ import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import { startConnectProxy } from '../egress/testing/connect-proxy.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { findPeer } from '../../testing/peers.ts';
-import type { EtcdError } from './etcd-client.ts';
-import { prefixEnd, type EtcdClient, type StoreEvent } from './etcd-client.ts';
+import { prefixEnd, type EtcdClient, type StoreEvent, type EtcdError } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 

@@ -1,6 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import type { Log } from '../../base/log.ts';
-import { silentLog } from '../../base/log.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';

@@ -1,7 +1,6 @@
 import { clone } from '../../api/meta/clone.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { withoutManagedFields } from '../../api/meta/kube-object.ts';
+import { withoutManagedFields, type KubeObject } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
 import { commit, type Commit, type CommitResult } from './commit.ts';
 import type { CreateFence } from './create-fence.ts';

@@ -1,6 +1,5 @@
 import { encodeObject } from '../../api/codec/protobuf.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { withoutManagedFields } from '../../api/meta/kube-object.ts';
+import { withoutManagedFields, type KubeObject } from '../../api/meta/kube-object.ts';
 import { gvkOfObject, typeOf } from '../../api/schema/schema.ts';
 import { encodeForStore } from './stored-json.ts';
 import { withProtobufMark } from './write-mark.ts';

@@ -6,8 +6,7 @@ import { nextTurn } from '../../base/time/slices.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import type { ObjectCodec } from './object-codec.ts';
-import { WatchCache } from './watch-cache.ts';
-import type { WatchCacheOptions } from './watch-cache.ts';
+import { WatchCache, type WatchCacheOptions } from './watch-cache.ts';
 
 const prefix = '/registry/configmaps/';
 

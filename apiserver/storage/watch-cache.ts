@@ -1,7 +1,5 @@
-import type { Clock } from '../../base/clock.ts';
-import { systemClock } from '../../base/clock.ts';
-import type { Log } from '../../base/log.ts';
-import { silentLog } from '../../base/log.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Slices } from '../../base/time/slices.ts';
 import { type CacheSubscriber, CacheSubscribers } from './cache-subscribers.ts';

@@ -1,12 +1,11 @@
 import { gzip } from 'node:zlib';
 import { exactJson } from '../../api/meta/large-integer.ts';
-import type { Reply, ReplyStream } from '../request/reply.ts';
 import type { Outlet } from './outlet.ts';
 import type { RequestEnd } from './request-end.ts';
 import type { OpenAnswer, SlowReaders } from './slow-readers.ts';
 import { warningHeaders } from '../request/warning-headers.ts';
 import { lengthOf } from '../../api/codec/protobuf.ts';
-import { wholeBytesMax } from '../request/reply.ts';
+import { wholeBytesMax, type Reply, type ReplyStream } from '../request/reply.ts';
 
 /** smaller responses are not compressed, as in kube-apiserver */
 const compressedBytesMin = 128 * 1024;

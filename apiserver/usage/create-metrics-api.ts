@@ -1,11 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
-import { MetricsApi } from './metrics-api.ts';
-import type { MetricsApiOptions } from './metrics-api.ts';
+import { MetricsApi, type MetricsApiOptions } from './metrics-api.ts';
 import { NodeReadings } from './node-readings.ts';
 import { readKubelet } from './read-kubelet.ts';
-import { UsageReader } from './usage-reader.ts';
-import type { UsageReaderOptions } from './usage-reader.ts';
+import { UsageReader, type UsageReaderOptions } from './usage-reader.ts';
 
 export interface MetricsApiParts extends Omit<MetricsApiOptions, 'usage' | 'store'> {
   readonly store: UsageReaderOptions['store'];

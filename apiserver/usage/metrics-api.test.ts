@@ -2,8 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { startTestServer } from '../../testing/api-server.ts';
-import type { TestServer } from '../../testing/api-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
 const run = promisify(execFile);
 const start = '2026-01-02T03:04:05Z';

@@ -1,8 +1,6 @@
-import type { Clock } from '../../base/clock.ts';
-import { sleep } from '../../base/clock.ts';
+import { sleep, type Clock } from '../../base/clock.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
-import { usageBetween } from './usage-between.ts';
-import type { NodeUsage } from './usage-between.ts';
+import { usageBetween, type NodeUsage } from './usage-between.ts';
 
 export interface NodeReadingsOptions {
   /** fetches a reading from the node's kubelet. Rejects if the kubelet does not respond */

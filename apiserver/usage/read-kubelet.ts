@@ -2,8 +2,7 @@ import { readAtMost } from '../../base/http/read-at-most.ts';
 import type { Clock } from '../../base/clock.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
-import { kubeletReading } from './kubelet-reading.ts';
-import type { KubeletReading } from './kubelet-reading.ts';
+import { kubeletReading, type KubeletReading } from './kubelet-reading.ts';
 
 /** a size limit in case a kubelet is faulty. It is enough for the metrics of ten thousand containers */
 const answerBytesMax = 16 * 1024 * 1024;

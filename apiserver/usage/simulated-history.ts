@@ -1,14 +1,11 @@
-import { simulatedUse } from '../../api/pods/simulated-use.ts';
-import type { Use } from '../../api/pods/simulated-use.ts';
-import { usageRanges } from '../../api/pods/usage-ranges.ts';
-import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
+import { simulatedUse, type Use } from '../../api/pods/simulated-use.ts';
+import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
 import type { Container, Node, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { Slices } from '../../base/time/slices.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
-import { WorkloadLoads } from './workload-loads.ts';
-import type { Share } from './workload-loads.ts';
+import { WorkloadLoads, type Share } from './workload-loads.ts';
 
 type Values = readonly (number | null)[];
 

@@ -1,6 +1,5 @@
 import { isReady } from '../../api/meta/conditions.ts';
-import { loadAnnotation, loadIn } from '../../api/pods/simulated-use.ts';
-import type { Use } from '../../api/pods/simulated-use.ts';
+import { loadAnnotation, loadIn, type Use } from '../../api/pods/simulated-use.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Pod } from '../../api/types/core-v1.ts';

@@ -1,8 +1,7 @@
 /**
  * Verifies certificates like Go: a chain may end at any trusted certificate, even an intermediate one.
  */
-import { createSecureContext } from 'node:tls';
-import type { SecureContext, SecureContextOptions, Server } from 'node:tls';
+import { createSecureContext, type SecureContext, type SecureContextOptions, type Server } from 'node:tls';
 
 /** The TLS option that lets a chain end at a trusted intermediate certificate. Pass it to every TLS client. */
 export const allowPartialTrustChain = true;

@@ -1,6 +1,5 @@
 /** Sends HTTP upgrade requests to another server, and relays the upgraded connection in both directions. */
-import { request as httpRequest } from 'node:http';
-import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { request as httpRequest, type Agent, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';

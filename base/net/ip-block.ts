@@ -1,5 +1,4 @@
-import { formatIp, parseCidr, parseIp } from './ip-address.ts';
-import type { IpAddress } from './ip-address.ts';
+import { formatIp, parseCidr, parseIp, type IpAddress } from './ip-address.ts';
 
 export type IpFamily = 'IPv4' | 'IPv6';
 

@@ -5,8 +5,7 @@
  *     /a/very/long/folder/front.sock  →  /proc/self/fd/21/front.sock
  */
 import { chmodSync, closeSync, existsSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
-import { connect, Socket } from 'node:net';
-import type { IpcNetConnectOpts, Server } from 'node:net';
+import { connect, Socket, type IpcNetConnectOpts, type Server } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { socketPathBytesMax } from './socket-path.ts';
 

@@ -1,8 +1,7 @@
 /** Checks the limits that `ulimit` sets. */
 import { readdirSync } from 'node:fs';
 import { openFilesLimit } from './descriptor-reserve.ts';
-import { fault, findingText, ok, throwIfFault, warning } from './finding.ts';
-import type { Finding } from './finding.ts';
+import { fault, findingText, ok, throwIfFault, warning, type Finding } from './finding.ts';
 import { procNumber } from './proc-number.ts';
 
 /** No cluster starts below `toStart`. A value below `min` is a fault, and one below `enough` a warning. */

@@ -1,5 +1,4 @@
-import { systemClock } from '../clock.ts';
-import type { Clock } from '../clock.ts';
+import { systemClock, type Clock } from '../clock.ts';
 import type { Random } from '../random.ts';
 
 const hourMs = 3_600_000;

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { systemClock } from '../clock.ts';
-import type { Clock } from '../clock.ts';
+import { systemClock, type Clock } from '../clock.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 
 /** A manual clock, whose timers fire only when the test advances it. */

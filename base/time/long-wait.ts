@@ -2,8 +2,7 @@
  * Reports what a slow command is waiting for.
  * The code that waits supplies the description, and the CLI command decides where to print it.
  */
-import { systemClock } from '../clock.ts';
-import type { Clock } from '../clock.ts';
+import { systemClock, type Clock } from '../clock.ts';
 
 const longWaitMs = 5000;
 

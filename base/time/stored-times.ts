@@ -1,5 +1,4 @@
-import { elapsedMs, jumpBetween, wallOffsetMs } from '../clock.ts';
-import type { Clock } from '../clock.ts';
+import { elapsedMs, jumpBetween, wallOffsetMs, type Clock } from '../clock.ts';
 
 /**
  * Returns a stored time (ms since 1970) corrected for later changes of the wall clock. `id` identifies the object that

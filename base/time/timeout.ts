@@ -1,5 +1,4 @@
-import { startTimer, systemClock } from '../clock.ts';
-import type { Clock } from '../clock.ts';
+import { startTimer, systemClock, type Clock } from '../clock.ts';
 
 type Timers = Pick<Clock, 'after' | 'monotonicMs'>;
 

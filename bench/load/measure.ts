@@ -1,6 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
-import { generate } from './generate.ts';
-import type { Call, Generated, Limits, Pace } from './generate.ts';
+import { generate, type Call, type Generated, type Limits, type Pace } from './generate.ts';
 
 /** The calls of a workload, ready to run. */
 export interface Session {

@@ -1,7 +1,6 @@
 import { grouped } from '../../base/grouped.ts';
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
-import type { BenchResult, Measurement } from './bench-result.ts';
-import { numberText, sideName, workloadName } from './bench-result.ts';
+import { numberText, sideName, workloadName, type BenchResult, type Measurement } from './bench-result.ts';
 import type { Figure } from './rounds.ts';
 import {
   apiName,

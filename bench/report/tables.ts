@@ -1,9 +1,7 @@
 /** The content of a report, for both the terminal and the HTML page. */
 import { grouped } from '../../base/grouped.ts';
-import type { BenchResult, Measurement, Side } from './bench-result.ts';
-import { numberText, sideName, workloadName } from './bench-result.ts';
-import { isTie } from './rounds.ts';
-import type { Figure } from './rounds.ts';
+import { numberText, sideName, workloadName, type BenchResult, type Measurement, type Side } from './bench-result.ts';
+import { isTie, type Figure } from './rounds.ts';
 
 export interface Table {
   readonly title: string;

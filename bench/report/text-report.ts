@@ -1,6 +1,5 @@
 import type { BenchResult } from './bench-result.ts';
-import { failoverText, failoverTitle, notesOf, tablesOf, warningsOf } from './tables.ts';
-import type { Table } from './tables.ts';
+import { failoverText, failoverTitle, notesOf, tablesOf, warningsOf, type Table } from './tables.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 
 const tableText = ({ title, head, rows }: Table): string => [title, ...alignColumns([head, ...rows], 2, 1)].join('\n');

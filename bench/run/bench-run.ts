@@ -1,6 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
-import { measure } from '../load/measure.ts';
-import type { Measurable, Outcome, Phases, Workload } from '../load/measure.ts';
+import { measure, type Measurable, type Outcome, type Phases, type Workload } from '../load/measure.ts';
 import { numberText, sideName, workloadName } from '../report/bench-result.ts';
 import type { BenchResult, Measurement, Side } from '../report/bench-result.ts';
 import { summarize } from '../report/rounds.ts';

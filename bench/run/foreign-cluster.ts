@@ -10,8 +10,7 @@ import { configMaps, namespaces, pods, resourcePath, resourceQuotas } from '../.
 import type { ClientConfig, KubeClient } from '../../client/types.ts';
 import { phaseCount } from '../load/measure.ts';
 import { numberText } from '../report/bench-result.ts';
-import { objectsMax } from '../workloads/api-workloads.ts';
-import type { ApiWorkload } from '../workloads/api-workloads.ts';
+import { objectsMax, type ApiWorkload } from '../workloads/api-workloads.ts';
 import type { BenchRun } from './bench-run.ts';
 import { createNamespace, newNamespaceName, warnOfThrottling, withClient } from './measure-clusters.ts';
 

@@ -6,8 +6,7 @@ import type { RangeResponse, StatusResponse } from '../../wire/proto/etcd-types.
 import { phaseCount } from '../load/measure.ts';
 import { numberText } from '../report/bench-result.ts';
 import type { StoreAccess } from '../targets/store-client.ts';
-import { connect, foreignTarget, keysBelow, metricsOf } from '../targets/store-target.ts';
-import type { StoreTarget } from '../targets/store-target.ts';
+import { connect, foreignTarget, keysBelow, metricsOf, type StoreTarget } from '../targets/store-target.ts';
 import type { StoreWorkload } from '../workloads/store-workloads.ts';
 import type { BenchRun } from './bench-run.ts';
 

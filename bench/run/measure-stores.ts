@@ -1,8 +1,6 @@
 import { rateFor } from '../load/measure.ts';
-import { sideName } from '../report/bench-result.ts';
-import type { Side } from '../report/bench-result.ts';
-import { StoreProcesses } from '../targets/store-processes.ts';
-import type { Peer } from '../targets/store-processes.ts';
+import { sideName, type Side } from '../report/bench-result.ts';
+import { StoreProcesses, type Peer } from '../targets/store-processes.ts';
 import { targetOf } from '../targets/store-target.ts';
 import { failLeader } from '../workloads/kill-leader.ts';
 import type { StoreWorkload } from '../workloads/store-workloads.ts';

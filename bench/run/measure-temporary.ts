@@ -1,5 +1,4 @@
-import { measure } from '../load/measure.ts';
-import type { Measurable, Outcome, Workload } from '../load/measure.ts';
+import { measure, type Measurable, type Outcome, type Workload } from '../load/measure.ts';
 import type { Side } from '../report/bench-result.ts';
 import type { BenchRun } from './bench-run.ts';
 

@@ -5,14 +5,12 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
 import type { ClientConfig } from '../../client/types.ts';
-import { thisMachine } from '../report/bench-result.ts';
-import type { BenchResult } from '../report/bench-result.ts';
+import { thisMachine, type BenchResult } from '../report/bench-result.ts';
 
 import type { StoreAccess } from '../targets/store-client.ts';
 import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { storeWorkloads, warmGenerator } from '../workloads/store-workloads.ts';
-import { BenchRun } from './bench-run.ts';
-import type { RunSettings } from './bench-run.ts';
+import { BenchRun, type RunSettings } from './bench-run.ts';
 import { prepareForeignCluster } from './foreign-cluster.ts';
 import { prepareForeignStore } from './foreign-store.ts';
 import { measureOwnClusters } from './measure-clusters.ts';

@@ -5,8 +5,7 @@ import { callBlock } from '../../wire/grpc/frames/call-head.ts';
 import { ClientConnection } from '../../wire/grpc/frames/client-connection.ts';
 import { openSocket } from '../../wire/grpc/frames/client-socket.ts';
 import type { StreamListener } from '../../wire/grpc/in-process.ts';
-import { pemTls } from '../../wire/grpc/tls.ts';
-import type { ClientTls } from '../../wire/grpc/tls.ts';
+import { pemTls, type ClientTls } from '../../wire/grpc/tls.ts';
 import type { PutRequest, PutResponse, StatusResponse, TxnRequest, TxnResponse } from '../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../wire/proto/load.ts';
 

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,8 +10,7 @@ import { onReservedPorts } from '../../cluster/cluster.ts';
 import { layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { componentEnvironment, ownProgram } from '../../cluster/process.ts';
-import { StoreClient } from './store-client.ts';
-import type { StoreAccess } from './store-client.ts';
+import { StoreClient, type StoreAccess } from './store-client.ts';
 
 export type Peer = 'kuorum' | 'etcd';
 

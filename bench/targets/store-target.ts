@@ -5,8 +5,7 @@ import { sharedContext } from '../../base/crypto/client-pem.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Measurable, Usage } from '../load/measure.ts';
 import { cpuSeconds, threadSeconds } from '../load/process-usage.ts';
-import { StoreClient } from './store-client.ts';
-import type { StoreAccess } from './store-client.ts';
+import { StoreClient, type StoreAccess } from './store-client.ts';
 import type { StoreProcesses } from './store-processes.ts';
 
 const metricsTimeoutMs = 2000;

@@ -4,8 +4,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { pods } from '../../client/resources.ts';
 import { numbered, repeat } from '../load/generate.ts';
 import type { Session, Workload } from '../load/measure.ts';
-import { ApiCaller } from '../targets/api-target.ts';
-import type { ApiTarget } from '../targets/api-target.ts';
+import { ApiCaller, type ApiTarget } from '../targets/api-target.ts';
 
 export type ApiWorkload = Workload<ApiTarget>;
 

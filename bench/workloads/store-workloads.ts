@@ -5,10 +5,8 @@ import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { repeat } from '../load/generate.ts';
 import type { Workload } from '../load/measure.ts';
 import { StoreClient } from '../targets/store-client.ts';
-import { connect } from '../targets/store-target.ts';
-import type { StoreTarget } from '../targets/store-target.ts';
-import { gets, keepAlives, leaseGrants, puts, ranges, transactions, watches } from './store-calls.ts';
-import type { StoreCalls } from './store-calls.ts';
+import { connect, type StoreTarget } from '../targets/store-target.ts';
+import { gets, keepAlives, leaseGrants, puts, ranges, transactions, watches, type StoreCalls } from './store-calls.ts';
 
 export type StoreWorkload = Workload<StoreTarget>;
 

@@ -20,8 +20,7 @@ import { snapshotCount } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../check/wire.ts';
 import { arm } from './disk-faults.ts';
-import { NotNowError, othersThan, victimOf } from './injector.ts';
-import type { Inject, Injected, InjectionContext } from './injector.ts';
+import { NotNowError, othersThan, victimOf, type Inject, type Injected, type InjectionContext } from './injector.ts';
 import { partition } from './network-faults.ts';
 
 /** How long to wait for a member to exit after it was started with a damaged file. */

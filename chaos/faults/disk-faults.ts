@@ -1,6 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
-import { NotNowError, victimOf } from './injector.ts';
-import type { Inject, Injected, InjectionContext } from './injector.ts';
+import { NotNowError, victimOf, type Inject, type Injected, type InjectionContext } from './injector.ts';
 
 /** How long to wait for a member to exit. A graceful shutdown can take eight seconds, so this must be longer. */
 const diskTimeoutMs = 12_000;

@@ -3,8 +3,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { arm } from './disk-faults.ts';
-import { NotNowError, victimOf } from './injector.ts';
-import type { Inject, InjectionContext } from './injector.ts';
+import { NotNowError, victimOf, type Inject, type InjectionContext } from './injector.ts';
 
 const callTimeoutMs = 20_000;
 const killDelayMsMax = 30;

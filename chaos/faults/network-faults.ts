@@ -1,6 +1,5 @@
 import type { LinkMode, PeerNetwork } from '../../cluster/cluster.ts';
-import { othersThan, victimOf } from './injector.ts';
-import type { Inject, InjectionContext } from './injector.ts';
+import { othersThan, victimOf, type Inject, type InjectionContext } from './injector.ts';
 
 type Link = readonly [from: string, to: string];
 

@@ -2,8 +2,7 @@ import { isReady } from '../../api/meta/conditions.ts';
 import { nodes } from '../../client/resources.ts';
 import type { WebLoad } from '../load/web-load.ts';
 import { pause, until } from '../waits.ts';
-import { postpone, victimOf } from './injector.ts';
-import type { Inject, Injected, InjectionContext } from './injector.ts';
+import { postpone, victimOf, type Inject, type Injected, type InjectionContext } from './injector.ts';
 import { allPods } from './pod-faults.ts';
 import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
 

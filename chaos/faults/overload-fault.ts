@@ -6,8 +6,7 @@ import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { bytesOf } from '../../check/wire.ts';
 import { RestClient } from '../../client/rest-client.ts';
-import { NotNowError } from './injector.ts';
-import type { Inject } from './injector.ts';
+import { NotNowError, type Inject } from './injector.ts';
 
 /** `connections * writersPerConnection` exceeds the number of writes that a member can queue (`pendingCommandsMax`). */
 const connections = 10;

@@ -5,8 +5,7 @@ import type { KubeClient } from '../../client/types.ts';
 import type { NodeShell } from '../cluster/node-shell.ts';
 import type { FaultSettings } from './fault-settings.ts';
 import { unlessAborted } from '../../base/abort.ts';
-import { NotNowError, postpone } from './injector.ts';
-import type { Inject, InjectionContext } from './injector.ts';
+import { NotNowError, postpone, type Inject, type InjectionContext } from './injector.ts';
 
 const listMs = 5000;
 

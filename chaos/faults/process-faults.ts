@@ -1,8 +1,7 @@
 import { deleteFolder } from '../../base/files/data-folder.ts';
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { NotNowError, victimOf } from './injector.ts';
-import type { Inject } from './injector.ts';
+import { NotNowError, victimOf, type Inject } from './injector.ts';
 
 export const kill: Inject = async ({ cluster, victims }) => {
   await Promise.all(victims.map((name) => cluster.kill(name)));

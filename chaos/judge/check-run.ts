@@ -1,6 +1,5 @@
-import { checkHistory } from '../../check/index.ts';
+import { checkHistory, type Violation } from '../../check/index.ts';
 import type { History, MemberState } from '../../check/history.ts';
-import type { Violation } from '../../check/index.ts';
 import type { Load } from '../load/load.ts';
 import { unitsPerSecond } from '../load/recorder.ts';
 import type { RunResult } from '../report/run-result.ts';

@@ -1,6 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import { noLease } from '../../check/history.ts';
-import type { Compare, Key, LeaseName, Request, TxnRequest } from '../../check/history.ts';
+import { noLease, type Compare, type Key, type LeaseName, type Request, type TxnRequest } from '../../check/history.ts';
 
 /** The prefix of all keys that the load generator uses. The recorded history contains only these keys. */
 export const prefix = 'chaos/';

@@ -1,11 +1,9 @@
 import type { Random } from '../../base/random.ts';
-import { noLease } from '../../check/history.ts';
-import type { Operation, Outcome, Request, Response } from '../../check/history.ts';
+import { noLease, type Operation, type Outcome, type Request, type Response } from '../../check/history.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { pause } from '../waits.ts';
 import type { Activity } from './activity.ts';
-import { drawRequest, newMemory } from './draw-request.ts';
-import type { Memory } from './draw-request.ts';
+import { drawRequest, newMemory, type Memory } from './draw-request.ts';
 import { methods, responseOf, wireRequest } from '../../check/wire.ts';
 import { outcomeOfError } from './outcome-of.ts';
 import type { Recorder } from './recorder.ts';

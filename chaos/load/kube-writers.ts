@@ -1,8 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import { pause } from '../waits.ts';
 import type { KubeWrite } from './kube-history.ts';
-import { collection, configMap, outcomeOf, viewOf } from './kube-recorder.ts';
-import type { ConfigMapView, KubeRecorder } from './kube-recorder.ts';
+import { collection, configMap, outcomeOf, viewOf, type ConfigMapView, type KubeRecorder } from './kube-recorder.ts';
 import { RestClient } from '../../client/rest-client.ts';
 
 export interface KubeLoadContext {

@@ -4,8 +4,7 @@ import type { Watch, WatchRequest } from '../../check/history.ts';
 import { prefix, prefixEnd } from './draw-request.ts';
 import type { LoadContext } from './etcd-load.ts';
 import { StoreClient } from '../cluster/store-client.ts';
-import { openWatch } from './watch-stream.ts';
-import type { OpenWatch } from './watch-stream.ts';
+import { openWatch, type OpenWatch } from './watch-stream.ts';
 
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;

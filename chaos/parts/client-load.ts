@@ -6,12 +6,10 @@ import { checkMemberHistories, memberStates } from '../judge/member-histories.ts
 import { checkNodeRules } from '../judge/node-rules.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from '../report/availability.ts';
-import { checkOf } from '../report/run-result.ts';
-import type { Check, ClientFigures } from '../report/run-result.ts';
+import { checkOf, type Check, type ClientFigures } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 import { secondsText } from '../waits.ts';
-import { Load } from '../load/load.ts';
-import type { LoadOptions } from '../load/load.ts';
+import { Load, type LoadOptions } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
 
 export type ClientOptions = Pick<LoadOptions, 'clients' | 'periodMs' | 'auth'>;

@@ -9,11 +9,9 @@ import { InformerFactory } from '../../client/informer.ts';
 import { daemonSets, deployments, events, pods, statefulSets } from '../../client/resources.ts';
 import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
-import { workloadPattern } from '../scenario/scenario.ts';
-import type { ReadyExpectation } from '../scenario/scenario.ts';
+import { workloadPattern, type ReadyExpectation } from '../scenario/scenario.ts';
 import { secondsText, until } from '../waits.ts';
-import { judgeSpans } from './judge-spans.ts';
-import type { BadSpan } from './judge-spans.ts';
+import { judgeSpans, type BadSpan } from './judge-spans.ts';
 
 const startMs = 120_000;
 const statesMax = 3;

@@ -1,7 +1,5 @@
-import { faultText } from '../faults/fault-record.ts';
-import type { FaultRecord } from '../faults/fault-record.ts';
-import { causeOf } from '../report/availability.ts';
-import type { Outage } from '../report/availability.ts';
+import { faultText, type FaultRecord } from '../faults/fault-record.ts';
+import { causeOf, type Outage } from '../report/availability.ts';
 import { secondsText } from '../waits.ts';
 
 /** A period in which something did not work. */

@@ -1,7 +1,6 @@
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { Availability } from './availability.ts';
-import { hasFigures } from './run-result.ts';
-import type { ChaosResult, RunResult } from './run-result.ts';
+import { hasFigures, type ChaosResult, type RunResult } from './run-result.ts';
 import { textReport } from './text-report.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import { verdictText } from './verdict.ts';

@@ -3,8 +3,7 @@ import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import type { History } from '../../check/history.ts';
 import { htmlReport } from './html-report.ts';
-import { hasFigures } from './run-result.ts';
-import type { ChaosResult } from './run-result.ts';
+import { hasFigures, type ChaosResult } from './run-result.ts';
 import { timelineSvg } from './timeline-svg.ts';
 
 export const reportFiles = ['report.html', 'report.json', 'timeline.svg', 'history.json', 'recording.tgz'];

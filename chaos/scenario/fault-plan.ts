@@ -1,5 +1,4 @@
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
 import type { FaultEntry, PlannedFault } from '../faults/planned-fault.ts';

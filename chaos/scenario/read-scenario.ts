@@ -6,13 +6,11 @@ import { mebibyte, readText } from '../../base/files/read-text.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { faultKindOf, faultNames } from '../faults/fault-table.ts';
-import type { FaultName } from '../faults/fault-table.ts';
+import { faultKindOf, faultNames, type FaultName } from '../faults/fault-table.ts';
 import type { FaultEntry } from '../faults/planned-fault.ts';
 import type { TimeRange } from '../faults/fault-settings.ts';
 import { builtInScenarios } from './built-in.ts';
-import { workloadPattern } from './scenario.ts';
-import type { Expectation, Scenario, SetUpStep } from './scenario.ts';
+import { workloadPattern, type Expectation, type Scenario, type SetUpStep } from './scenario.ts';
 import { YamlValue } from './yaml-value.ts';
 
 const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T): T | undefined =>

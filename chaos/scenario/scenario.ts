@@ -1,5 +1,4 @@
-import { faultKindOf } from '../faults/fault-table.ts';
-import type { Need } from '../faults/fault-table.ts';
+import { faultKindOf, type Need } from '../faults/fault-table.ts';
 import type { FaultEntry } from '../faults/planned-fault.ts';
 import type { Placed, TimeRange } from '../faults/fault-settings.ts';
 import { UserError } from '../../base/user-error.ts';

@@ -1,5 +1,4 @@
-import { Composer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq } from 'yaml';
-import type { Document, Node } from 'yaml';
+import { Composer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, type Document, type Node } from 'yaml';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { withFirstErrors } from '../../base/text/yaml-errors.ts';
 import { UserError } from '../../base/user-error.ts';

@@ -6,11 +6,9 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { RoleBinding } from '../../api/types/rbac-v1.ts';
 import { readText } from '../../base/files/read-text.ts';
 import { UserError } from '../../base/user-error.ts';
-import { manifestFilesAt, readManifests } from '../../library/read-manifests.ts';
-import type { FoundObject } from '../../library/read-manifests.ts';
+import { manifestFilesAt, readManifests, type FoundObject } from '../../library/read-manifests.ts';
 
-import { withAnswers } from './answers.ts';
-import type { Answers } from './answers.ts';
+import { withAnswers, type Answers } from './answers.ts';
 import { deploymentEnv } from './deployment-env.ts';
 
 export type Manifest = FoundObject['object'];

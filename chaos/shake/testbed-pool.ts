@@ -1,5 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { ownProgram } from '../../cluster/process.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';

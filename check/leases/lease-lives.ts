@@ -1,6 +1,5 @@
 import { describeKv, describeOperation } from '../describe.ts';
-import { noLease } from '../history.ts';
-import type { History, LeaseName, Operation, RevisionRecord, Time } from '../history.ts';
+import { noLease, type History, type LeaseName, type Operation, type RevisionRecord, type Time } from '../history.ts';
 import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
 

@@ -5,8 +5,7 @@ import { EtcdModel, timedOperations } from './etcd-model.ts';
 import { checkLinearizability } from './linearizability.ts';
 import type { History } from '../history.ts';
 import { mutateRandomOperation } from '../testing/corrupt.ts';
-import { randomHistory } from '../testing/random-history.ts';
-import type { Shape } from '../testing/random-history.ts';
+import { randomHistory, type Shape } from '../testing/random-history.ts';
 
 const shapes: Readonly<Record<string, Shape>> = {
   'keys only': { operations: 14, clients: 4, keys: 3 },

@@ -1,5 +1,4 @@
-import { evaluate, inRange } from '../evaluate.ts';
-import type { LeaseEndRequest, View } from '../evaluate.ts';
+import { evaluate, inRange, type LeaseEndRequest, type View } from '../evaluate.ts';
 import { describeOperation, describeRequest } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
 import { noLease } from '../history.ts';

@@ -1,7 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { checkLinearizability } from './linearizability.ts';
-import type { Model, Timed } from './linearizability.ts';
+import { checkLinearizability, type Model, type Timed } from './linearizability.ts';
 
 type Key = string;
 interface RegisterOp {

@@ -1,5 +1,4 @@
-import type { Event, Operation, Request, RevisionRecord, Watch, WatchResponse } from '../history.ts';
-import type { Outcome } from '../history.ts';
+import type { Event, Operation, Request, RevisionRecord, Watch, WatchResponse, Outcome } from '../history.ts';
 import { ReferenceStore } from './reference-store.ts';
 
 /** Removes `readonly`, so that a test can corrupt a history and expect the checker to notice. */

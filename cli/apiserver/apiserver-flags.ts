@@ -1,5 +1,4 @@
-import { choice, count, file, list, time, toggle } from '../flags/flag-table.ts';
-import type { FlagGroup, TableFlag } from '../flags/flag-table.ts';
+import { choice, count, file, list, time, toggle, type FlagGroup, type TableFlag } from '../flags/flag-table.ts';
 
 const generic: readonly TableFlag[] = [
   file(

@@ -1,10 +1,8 @@
 import { UserError } from '../../base/user-error.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
-import { FlagValues } from '../flags/flags.ts';
-import type { Flag, FlagValue } from '../flags/flags.ts';
+import { FlagValues, type Flag, type FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
-import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
-import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
+import { readTableFlag, acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
 import { apiserverFlags, repeatedFlags } from './apiserver-flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import { foreignFlags } from './foreign-flags.ts';

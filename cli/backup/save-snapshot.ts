@@ -4,8 +4,7 @@ import { dirname } from 'node:path';
 import { newPartOf } from '../../base/files/part-file.ts';
 import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { callError, StoreConnection } from './store-connection.ts';
-import type { StoreAddress } from './store-connection.ts';
+import { callError, StoreConnection, type StoreAddress } from './store-connection.ts';
 
 export interface Saved {
   readonly endpoint: string;

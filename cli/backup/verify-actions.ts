@@ -1,10 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { print } from '../../base/print.ts';
-import { kindOfDirectory, verifyDirectory } from '../../store/etcd/verify/verify-directory.ts';
-import type { VerifyReport } from '../../store/etcd/verify/verify-directory.ts';
-import { faultText } from '../../store/etcd/verify/fault.ts';
-import type { Fault } from '../../store/etcd/verify/fault.ts';
+import { kindOfDirectory, verifyDirectory, type VerifyReport } from '../../store/etcd/verify/verify-directory.ts';
+import { faultText, type Fault } from '../../store/etcd/verify/fault.ts';
 import type { StoreState } from '../../store/etcd/state-machine/store-state.ts';
 import { UserError } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';

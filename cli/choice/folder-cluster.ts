@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dataDirOf, loadState, NoAccessError } from '../../cluster/files.ts';
-import type { ClusterPlace, Layout } from '../../cluster/files.ts';
+import { dataDirOf, loadState, NoAccessError, type ClusterPlace, type Layout } from '../../cluster/files.ts';
 
 /** Returns the cluster that --data-dir or --file selects, or else the current folder's cluster, if there is one. */
 export function folderCluster(place: ClusterPlace): Layout | undefined {

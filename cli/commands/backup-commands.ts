@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { RestoreFlags } from '../backup/snapshot-actions.ts';
 import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';

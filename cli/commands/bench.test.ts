@@ -1,6 +1,5 @@
 import t from 'tap';
-import { benchOptionsOf } from './bench.ts';
-import type { BenchFlags } from './bench.ts';
+import { benchOptionsOf, type BenchFlags } from './bench.ts';
 
 const optionsOf = (flags: Partial<BenchFlags>) => benchOptionsOf({ duration: '1s', ...flags });
 

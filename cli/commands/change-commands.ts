@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { dataDirOf } from '../../cluster/files.ts';
-import type { ClusterPlace } from '../../cluster/files.ts';
+import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 import { withCluster } from '../choice/data-dir.ts';
 import type { ServiceOptions } from '../service/service-actions.ts';
 import { durationMsOf, examples, wholeNumber } from './describe-command.ts';

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { settingsOf } from './chaos-options.ts';
-import type { ChaosFlags } from './chaos-options.ts';
+import { settingsOf, type ChaosFlags } from './chaos-options.ts';
 
 const refused: readonly (readonly [flags: ChaosFlags, command: string[], told: RegExp])[] = [
   [{ scenario: 'flood' }, [], /unknown scenario "flood"\. Choose one of mixed, kill-leader/],

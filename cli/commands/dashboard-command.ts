@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { DashboardFlags } from './dashboard.ts';
 import { examples, wholeNumber } from './describe-command.ts';

@@ -1,5 +1,4 @@
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { dataDirOf } from '../../cluster/files.ts';

@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { dataDirOf } from '../../cluster/files.ts';
-import type { ClusterPlace } from '../../cluster/files.ts';
+import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 import { withCluster } from '../choice/data-dir.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type * as MachineActions from './machine-actions.ts';

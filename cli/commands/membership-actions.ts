@@ -17,8 +17,7 @@ import {
   stateOf,
   stepText,
 } from '../../cluster/cluster.ts';
-import { allReplicas, loadState, refuseOnMachines } from '../../cluster/files.ts';
-import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
+import { allReplicas, loadState, refuseOnMachines, type Layout, type ReplicaPlace } from '../../cluster/files.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 

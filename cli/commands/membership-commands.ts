@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
-import { dataDirOf } from '../../cluster/files.ts';
-import type { ClusterPlace } from '../../cluster/files.ts';
+import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 import { dataDirText, withCluster } from '../choice/data-dir.ts';
 import type { MemberChange } from './membership-actions.ts';
 

@@ -1,7 +1,6 @@
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
-import { stepText } from '../../cluster/cluster.ts';
-import type { Plan } from '../../cluster/cluster.ts';
+import { stepText, type Plan } from '../../cluster/cluster.ts';
 import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';

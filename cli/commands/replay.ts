@@ -9,8 +9,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { changesIn, historyText, revisionAt } from '../recording/history.ts';
-import { unpackRecording } from '../recording/recording-file.ts';
-import type { RecordingMetadata } from '../recording/recording-file.ts';
+import { unpackRecording, type RecordingMetadata } from '../recording/recording-file.ts';
 import { startReplayed } from '../recording/replayed-cluster.ts';
 import { runCommand } from './run-command.ts';
 

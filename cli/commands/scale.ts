@@ -1,9 +1,7 @@
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
-import { Cluster, originAfterScale, runningComponents, withChoices } from '../../cluster/cluster.ts';
-import type { Plan } from '../../cluster/cluster.ts';
-import { loadState, refuseOnMachines } from '../../cluster/files.ts';
-import type { Layout } from '../../cluster/files.ts';
+import { Cluster, originAfterScale, runningComponents, withChoices, type Plan } from '../../cluster/cluster.ts';
+import { loadState, refuseOnMachines, type Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { printProgress, printSteps, sizeText } from './plan-text.ts';

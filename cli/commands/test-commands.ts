@@ -1,9 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { print } from '../../base/print.ts';
-import { dataDirOf } from '../../cluster/state/project/find-folder.ts';
+import { dataDirOf, type ClusterPlace } from '../../cluster/state/project/find-folder.ts';
 import { withCluster } from '../choice/data-dir.ts';
-import type { ClusterPlace } from '../../cluster/state/project/find-folder.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { RunOptions } from './run.ts';

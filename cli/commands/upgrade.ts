@@ -1,8 +1,7 @@
 import { print } from '../../base/print.ts';
 import { version } from '../../base/version.ts';
 import { Cluster, keptExportVariables, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/files.ts';
-import type { Layout } from '../../cluster/files.ts';
+import { loadState, type Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { keptVariablesLines } from './greeting.ts';

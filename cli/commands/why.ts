@@ -4,8 +4,7 @@ import { counted } from '../../base/text/counted.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import { ApiError } from '../../client/types.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { ApiError, type KubeClient } from '../../client/types.ts';
 import {
   Cluster,
   awaitedMachines,
@@ -21,15 +20,12 @@ import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ObjectLink } from '../../diagnosis/model/object.ts';
 import { replicaProblems, routerProblems } from '../../diagnosis/model/replica-problems.ts';
-import { diagnose } from '../../diagnosis/diagnosis.ts';
-import type { Diagnosis, Scope } from '../../diagnosis/diagnosis.ts';
+import { diagnose, type Diagnosis, type Scope } from '../../diagnosis/diagnosis.ts';
 import { findingTexts } from '../../diagnosis/finding-text.ts';
-import { readCluster } from '../../diagnosis/read-cluster.ts';
-import type { Reading } from '../../diagnosis/read-cluster.ts';
+import { readCluster, type Reading } from '../../diagnosis/read-cluster.ts';
 import { findTarget } from '../../library/testkit/find-target.ts';
 import { folderCluster } from '../choice/folder-cluster.ts';
-import { clusterOf } from '../choice/kube-access.ts';
-import type { KubeAccess } from '../choice/kube-access.ts';
+import { clusterOf, type KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { replicasOf } from '../dashboard/cluster-replicas.ts';
 import { balancerOutage } from './balancer-outage.ts';

@@ -1,7 +1,6 @@
 import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
-import { createLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
+import { createLog, type Log } from '../../base/log.ts';
 import { startApiServer } from '../../apiserver/server.ts';
 import type { ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
@@ -9,8 +8,7 @@ import { servingTlsFrom } from '../apiserver/serving-settings.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { logFormatOf } from '../log-format.ts';
-import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
-import type { Part } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
 
 const debugVerbosity = 4;
 

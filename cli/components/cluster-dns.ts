@@ -6,8 +6,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { inClusterConfig } from '../../client/in-cluster-config.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { dnsPort, startDnsServer } from '../../node/dns/dns-server.ts';
-import { parseTarget, targetText } from '../../base/net/connect-target.ts';
-import type { Target } from '../../base/net/connect-target.ts';
+import { parseTarget, targetText, type Target } from '../../base/net/connect-target.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
@@ -16,8 +15,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
 import { clientOf } from './controllers.ts';
-import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
-import type { Part } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
 
 function addressFrom(flag: string, text: string, port?: number): Target {
   const address = isIP(text) > 0 && port !== undefined ? { host: text, port } : parseTarget(text);

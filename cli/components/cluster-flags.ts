@@ -4,20 +4,17 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { TokenFile } from '../../apiserver/authentication/token-file.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
-import { silentLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readSchedulerFile } from '../../cluster/state/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
-import { readApiserverFlags } from '../apiserver/read-flags.ts';
-import type { ApiserverSettings } from '../apiserver/read-flags.ts';
+import { readApiserverFlags, type ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
 import { controllerManagerFlags, schedulerFlags } from './component-flags.ts';
 import type { Notice } from '../flags/foreign-flag.ts';
-import { addFlags } from '../flags/flags.ts';
-import type { Flag, FlagValues } from '../flags/flags.ts';
+import { addFlags, type Flag, type FlagValues } from '../flags/flags.ts';
 
 /**
  * Reads the flags that cluster.yaml or `startCluster()` pass to a cluster's components.

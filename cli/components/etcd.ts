@@ -1,6 +1,5 @@
 import { lookupTable } from '../../base/lookup-table.ts';
-import { createLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
+import { createLog, type Log } from '../../base/log.ts';
 import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { type EtcdMemberOptions, startEtcdMember } from '../../store/etcd/member/member.ts';

@@ -4,8 +4,7 @@ import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
-import { startKubelet } from '../../node/kubelet/kubelet.ts';
-import type { KubeletOptions } from '../../node/kubelet/kubelet.ts';
+import { startKubelet, type KubeletOptions } from '../../node/kubelet/kubelet.ts';
 import type { KubeletServerSettings } from '../../node/kubelet/server/kubelet-request.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
@@ -13,8 +12,7 @@ import { kubeletClient, servingCertificate } from './kubelet-identity.ts';
 import { kubeletSettings } from './kubelet-settings.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
-import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
-import type { Part } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
 
 /** Parses --container-runtime-endpoint: `embedded`, `oci`, or a socket path with or without `unix://`. */
 export function runtimeEndpoint(text: string): KubeletOptions['runtimeEndpoint'] {

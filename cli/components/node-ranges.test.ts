@@ -1,7 +1,6 @@
 import t from 'tap';
 import { controllerManagerFlags } from './component-flags.ts';
-import { FlagValues } from '../flags/flags.ts';
-import type { FlagValue } from '../flags/flags.ts';
+import { FlagValues, type FlagValue } from '../flags/flags.ts';
 import { rangeSource } from './node-ranges.ts';
 
 /** Calls `rangeSource` with the given flags. Of the other flags, strings have their defaults and the rest are unset. */

@@ -1,7 +1,6 @@
 import { capitalized } from '../../base/text/capitalized.ts';
 import { UserError } from '../../base/user-error.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
+import { Cluster, type ClusterStatus, type ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
 import type {
   Election,

@@ -13,8 +13,7 @@ import {
   unusableFileOf,
 } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { fault, ok, warning } from '../../base/system/finding.ts';
-import type { Finding } from '../../base/system/finding.ts';
+import { fault, ok, warning, type Finding } from '../../base/system/finding.ts';
 
 const clockLeewayMs = 60_000;
 

@@ -5,8 +5,7 @@ import { nearestExisting } from '../../base/files/nearest-existing.ts';
 import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
-import type { Finding } from '../../base/system/finding.ts';
+import { fault, faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 
 const mebibyte = 1024 * 1024;
 const freeMin = 16 * mebibyte;

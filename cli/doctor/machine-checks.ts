@@ -5,8 +5,7 @@ import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
-import type { Finding } from '../../base/system/finding.ts';
+import { fault, faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 
 /** The oldest Node.js version that the HTTP client library supports. */
 const oldestNode = [20, 18, 1] as const;

@@ -1,6 +1,5 @@
 import { grpcServers } from '../../store/etcd/options/grpc-server-choice.ts';
-import { choice, count, file, list, time, toggle } from '../flags/flag-table.ts';
-import type { FlagGroup, TableFlag } from '../flags/flag-table.ts';
+import { choice, count, file, list, time, toggle, type FlagGroup, type TableFlag } from '../flags/flag-table.ts';
 
 const member: readonly TableFlag[] = [
   { name: 'name', type: 'text', fallback: 'default', text: 'name of this member' },

@@ -6,8 +6,7 @@ import type { EtcdMemberOptions } from '../../store/etcd/member/member.ts';
 import { unixPathOf } from '../../wire/grpc/unix-path.ts';
 import { readUrls } from '../../store/etcd/services/urls.ts';
 import { UserError } from '../../base/user-error.ts';
-import { readDuration } from '../flags/flags.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { readDuration, type FlagValues } from '../flags/flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import type { Settings } from './read-settings.ts';
 

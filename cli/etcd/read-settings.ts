@@ -1,16 +1,13 @@
 import { UserError } from '../../base/user-error.ts';
-import { FlagValues, readFlag } from '../flags/flags.ts';
-import type { Flag, FlagValue } from '../flags/flags.ts';
+import { FlagValues, readFlag, type Flag, type FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
 import { goBoolean } from '../../base/text/go-flag-values.ts';
-import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
-import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
+import { readTableFlag, acceptForeignFlag, type ForeignFlag, type Notice } from '../flags/foreign-flag.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags, olderGates, olderNames } from './etcd-flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import { foreignFlags } from './foreign-flags.ts';
-import { readGoFlags } from './go-flags.ts';
-import type { GivenFlag } from './go-flags.ts';
+import { readGoFlags, type GivenFlag } from './go-flags.ts';
 
 export interface Settings {
   readonly values: FlagValues;

@@ -1,7 +1,6 @@
 import { Command } from 'commander';
 import t from 'tap';
-import { addFlags } from './flags.ts';
-import type { Flag, FlagValues } from './flags.ts';
+import { addFlags, type Flag, type FlagValues } from './flags.ts';
 
 const flags: readonly Flag[] = [
   { name: 'name', type: 'text', fallback: 'default', text: '' },

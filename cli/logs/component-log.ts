@@ -10,8 +10,7 @@ import { requireLocalComponent } from '../../cluster/cluster.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { logFileOf } from '../../cluster/processes/processes.ts';
 import { loadState } from '../../cluster/files.ts';
-import { sinceSecondsOf, textFilter } from './line-filter.ts';
-import type { LineFilter } from './line-filter.ts';
+import { sinceSecondsOf, textFilter, type LineFilter } from './line-filter.ts';
 
 const followPeriodMs = 200;
 

@@ -4,8 +4,7 @@ import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { dataDirOf, loadState } from '../../cluster/files.ts';
 import { releasedName } from '../../cluster/state/layout/component-names.ts';
 import { componentLog } from './component-log.ts';
-import { printPodLogs } from './pod-logs.ts';
-import type { PodLogsFlags } from './pod-logs.ts';
+import { printPodLogs, type PodLogsFlags } from './pod-logs.ts';
 
 const componentName = /^((replica|node)-\d+|front|boundary)$/;
 const podFlags = [

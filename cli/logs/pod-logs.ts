@@ -1,18 +1,13 @@
 import { UserError } from '../../base/user-error.ts';
-import { ApiError } from '../../client/types.ts';
+import { ApiError, type KubeClient } from '../../client/types.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { podLogs, TooManyLogsError } from '../../client/logs/pod-logs.ts';
-import { PodScopeError, scopeOfObject } from '../../client/logs/pod-scope.ts';
-import type { PodScope } from '../../client/logs/pod-scope.ts';
+import { PodScopeError, scopeOfObject, type PodScope } from '../../client/logs/pod-scope.ts';
 import type { LogLine, LogSource } from '../../client/logs/types.ts';
-import type { KubeClient } from '../../client/types.ts';
-import { clusterOf, refusedAdvice } from '../choice/kube-access.ts';
-import type { KubeAccess } from '../choice/kube-access.ts';
+import { clusterOf, refusedAdvice, type KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
-import { pattern, sinceSecondsOf, textFilter } from './line-filter.ts';
-import type { LineFilter } from './line-filter.ts';
-import { lineText } from './line-text.ts';
-import type { PodLogFormat } from './line-text.ts';
+import { pattern, sinceSecondsOf, textFilter, type LineFilter } from './line-filter.ts';
+import { lineText, type PodLogFormat } from './line-text.ts';
 
 export interface PodLogsFlags extends KubeAccess, LineFilter {
   readonly follow?: boolean;

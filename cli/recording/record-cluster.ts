@@ -9,8 +9,7 @@ import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { saveSnapshot } from '../backup/save-snapshot.ts';
 import { storeAddress } from '../backup/store-connection.ts';
 import { lastPart, podLogs } from './pod-logs.ts';
-import { writeRecording } from './recording-file.ts';
-import type { RecordingMetadata, RecordedFile } from './recording-file.ts';
+import { writeRecording, type RecordingMetadata, type RecordedFile } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**

@@ -6,8 +6,7 @@ import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bucketName, decodeRevision, encodeRevision, metaName } from '../../store/etcd/backup/backup-schema.ts';
 import { inBatches } from '../../store/etcd/backup/in-batches.ts';
 import { etcd } from '../../store/etcd/state-machine/command.ts';
-import { planBolt, writeBolt } from '../../store/bolt/bolt-writer.ts';
-import type { BoltBucket } from '../../store/bolt/bolt-writer.ts';
+import { planBolt, writeBolt, type BoltBucket } from '../../store/bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../store/bolt/format.ts';
 
 /** The revision and size of one change. */

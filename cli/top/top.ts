@@ -6,12 +6,10 @@ import { isForbidden } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { usageHistory } from '../../client/usage/usage-history.ts';
-import { clusterOf, refusedAdvice } from '../choice/kube-access.ts';
-import type { KubeAccess } from '../choice/kube-access.ts';
+import { clusterOf, refusedAdvice, type KubeAccess } from '../choice/kube-access.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
-import { lastOf, sparkLine, usageRows } from './usage-rows.ts';
-import type { CurrentUsage, UsageRow } from './usage-rows.ts';
+import { lastOf, sparkLine, usageRows, type CurrentUsage, type UsageRow } from './usage-rows.ts';
 
 export interface TopFlags extends KubeAccess {
   readonly namespace?: string;

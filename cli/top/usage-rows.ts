@@ -1,6 +1,5 @@
 import { grouped } from '../../base/grouped.ts';
-import { sumOf } from '../../client/usage/usage-history.ts';
-import type { UsageHistory, UsageSeries, UsageValues } from '../../client/usage/usage-history.ts';
+import { sumOf, type UsageHistory, type UsageSeries, type UsageValues } from '../../client/usage/usage-history.ts';
 
 /** The resource usage of a node or a pod. Values are ordered oldest first; null where nothing was measured. */
 export interface UsageRow {

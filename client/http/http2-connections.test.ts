@@ -1,16 +1,13 @@
 import { createSecureServer, constants } from 'node:http2';
 import type { IncomingHttpHeaders, Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { NotSentError } from './http-exchange.ts';
+import { NotSentError, type HttpAnswer, type HttpRequest } from './http-exchange.ts';
 import { Http2Connections } from './http2-connections.ts';
-import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
 import { eventually } from '../../testing/eventually.ts';
 
 type OnStream = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void;

@@ -1,11 +1,9 @@
 import { isIP } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import type { SecureContext, TLSSocket } from 'node:tls';
+import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { unlessAborted } from '../../base/abort.ts';
 import type { Clock } from '../../base/clock.ts';
-import { NotSentError } from './http-exchange.ts';
-import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { NotSentError, type HttpAnswer, type HttpRequest } from './http-exchange.ts';
 import { RequestConnection } from './request-connection.ts';
 import type { ClientConfig } from '../types.ts';
 

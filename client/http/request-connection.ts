@@ -2,16 +2,14 @@ import type { TLSSocket } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
 import { headerBytes } from '../../base/http/header-bytes.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { Connection, streamIdMax } from '../../wire/http2/connection.ts';
-import type { ServedStream, StreamTable } from '../../wire/http2/connection.ts';
+import { Connection, streamIdMax, type ServedStream, type StreamTable } from '../../wire/http2/connection.ts';
 import { errorCode, protocolError, StreamError } from '../../wire/http2/frame.ts';
 import type { ReceivingStream } from '../../wire/http2/frame-writer.ts';
 import type { DecodedBlock } from '../../wire/http2/head-cache.ts';
 import type { HeaderField, HeaderFields } from '../../wire/http2/hpack.ts';
 import { SendingStream } from '../../wire/http2/sending-stream.ts';
 import { AnswerBody } from './answer-body.ts';
-import { NotSentError } from './http-exchange.ts';
-import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { NotSentError, type HttpAnswer, type HttpRequest } from './http-exchange.ts';
 import { RequestWriter } from './request-writer.ts';
 
 /** idle connections close after this time */

@@ -6,10 +6,8 @@ import { pods } from '../resources.ts';
 import { containerLog, Position } from './container-log.ts';
 import { LiveOrder } from './live-order.ts';
 import type { LogProblems } from './log-problems.ts';
-import { sourcesMaxDefault } from './pod-logs-options.ts';
-import type { PodLogsOptions } from './pod-logs-options.ts';
-import { sourcesOfPod } from './sources-of-pod.ts';
-import type { PodSources } from './sources-of-pod.ts';
+import { sourcesMaxDefault, type PodLogsOptions } from './pod-logs-options.ts';
+import { sourcesOfPod, type PodSources } from './sources-of-pod.ts';
 import type { LogLine, LogSource } from './types.ts';
 
 /** the delay before reconnecting to a log stream */

@@ -3,8 +3,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../kube-client.ts';
 import { pods } from '../resources.ts';
 import { FakeApiServer } from '../testing/fake-api-server.ts';
-import { ApiError } from '../types.ts';
-import type { KubeClient } from '../types.ts';
+import { ApiError, type KubeClient } from '../types.ts';
 import { podLogs, TooManyLogsError } from './pod-logs.ts';
 
 const pod = (name: string, containerID: string, labels: Record<string, string> = { app: 'web' }): Pod => ({

@@ -9,8 +9,7 @@ import { LogProblems } from './log-problems.ts';
 import { mergeByTime } from './merge-by-time.ts';
 import type { PodScope } from './pod-scope.ts';
 import { sourcesOfPod } from './sources-of-pod.ts';
-import { sourcesMaxDefault } from './pod-logs-options.ts';
-import type { PodLogsOptions } from './pod-logs-options.ts';
+import { sourcesMaxDefault, type PodLogsOptions } from './pod-logs-options.ts';
 import type { LogLine, LogSource } from './types.ts';
 
 const pageItems = 500;

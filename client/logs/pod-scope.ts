@@ -18,8 +18,7 @@ import {
   services,
   statefulSets,
 } from '../resources.ts';
-import { controllerOf } from '../types.ts';
-import type { KubeClient, KubeObject, ResourceRef } from '../types.ts';
+import { controllerOf, type KubeClient, type KubeObject, type ResourceRef } from '../types.ts';
 
 /** Selects the pods whose logs are read. It also applies to pods that are created later. */
 export interface PodScope {

@@ -1,5 +1,4 @@
-import { usageRanges } from '../../api/pods/usage-ranges.ts';
-import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
+import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
 import { nodes } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
 

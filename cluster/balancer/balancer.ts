@@ -1,12 +1,10 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
 import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
-import { newBackend } from './backend.ts';
-import type { Backend, BackendPlace } from './backend.ts';
+import { newBackend, type Backend, type BackendPlace } from './backend.ts';
 import { chooseBackend } from './choose-backend.ts';
 import { PassedConnection } from './passed-connection.ts';
 import { Prober } from './prober.ts';

@@ -1,5 +1,4 @@
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 
 const connectTimeoutMs = 500;

@@ -5,8 +5,7 @@ import { adminClient } from '../state/pki/admin-client.ts';
 import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { ensureFirstObjects } from '../plan/objects/first-objects.ts';
 import { startNode } from './node.ts';
-import { startReplica } from './replica.ts';
-import type { ReplicaOptions } from './replica.ts';
+import { startReplica, type ReplicaOptions } from './replica.ts';
 import { noteSingleProcess } from '../processes/lifecycle/single-process.ts';
 
 /** True if one process can run the whole cluster: a single replica, and nodes with simulated pods. */

@@ -1,6 +1,5 @@
 /** Pure functions that decide which machine keeps running after a split brain, or if two machines share a key. */
-import { isMajority } from '../state/config/machine-table.ts';
-import type { Machine, MachineTable } from '../state/config/machine-table.ts';
+import { isMajority, type Machine, type MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryFacts {
   /** the time since another machine ran `kuorum recover` to continue alone */

@@ -1,8 +1,7 @@
 import { X509Certificate, createHash, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
-import type { SecureContext, TLSSocket } from 'node:tls';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyPair } from '../state/pki/certificate.ts';
 

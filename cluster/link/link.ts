@@ -26,14 +26,12 @@ import {
 } from './addresses.ts';
 import type { Address, AddressFile } from './addresses.ts';
 import { isOutvoted, yieldsToDuplicate } from './conflicts.ts';
-import { newSecret } from './identity.ts';
-import type { Identity } from './identity.ts';
+import { newSecret, type Identity } from './identity.ts';
 import { answerSearches } from './local-search.ts';
 import { readAnswer, sendMessage } from './messages.ts';
 import { RemoteMachine, remoteHostOf } from './remote-machine.ts';
 import { silentTicks } from './presence.ts';
-import { dialMachine, openPort } from './port.ts';
-import type { Port } from './port.ts';
+import { dialMachine, openPort, type Port } from './port.ts';
 import { checked, isCount, isHost, isMachineName, isTable, machinesMax } from './shapes.ts';
 import { copyText, findOriginal, noteCopy } from './twins.ts';
 

@@ -1,13 +1,11 @@
 /** Accepts and dials connections between machines. They use mutual TLS 1.3, and a key identifies each machine. */
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
-import { connect, createServer } from 'node:tls';
-import type { TLSSocket } from 'node:tls';
+import { connect, createServer, type TLSSocket } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { keyOfRemote } from './identity.ts';
-import type { Identity } from './identity.ts';
+import { keyOfRemote, type Identity } from './identity.ts';
 import { ConnectionEndedError, messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
 
 const ALPNProtocols = ['kuorum-link/1'];

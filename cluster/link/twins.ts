@@ -2,8 +2,7 @@
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { systemClock } from '../../base/clock.ts';
 import { linkFileOf, readLinkFile } from '../state/config/machine-table.ts';
-import { interfaceHosts } from './addresses.ts';
-import type { AddressFile } from './addresses.ts';
+import { interfaceHosts, type AddressFile } from './addresses.ts';
 import type { Identity } from './identity.ts';
 import { sendMessage } from './messages.ts';
 import { dialMachine } from './port.ts';

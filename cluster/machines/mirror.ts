@@ -5,15 +5,12 @@
  *     replica-1 ──▶ 127.0.0.1:6485 ──▶ link ═══▶ link ──▶ 127.0.0.1:6485, replica-4
  */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { connectUnix, listenUnix, socketIn } from '../../base/net/unix-socket.ts';
-import { otherMachines, ownMachine } from '../state/config/machine-table.ts';
-import type { Machine } from '../state/config/machine-table.ts';
-import { everyPlace } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { otherMachines, ownMachine, type Machine } from '../state/config/machine-table.ts';
+import { everyPlace, type Layout } from '../state/layout/layout.ts';
 import { monitoredParts, monitoringSocket } from '../state/layout/monitored-ports.ts';
 import type { Link } from '../link/link.ts';
 import { StreamPool } from '../link/stream-pool.ts';

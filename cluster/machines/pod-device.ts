@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:dgram';
 import { readlinkSync } from 'node:fs';
 import { searchPath } from '../../base/system/programs.ts';

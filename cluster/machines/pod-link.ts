@@ -7,10 +7,8 @@
  */
 import type { Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
-import { linkPortOffset, otherMachines, ownMachine } from '../state/config/machine-table.ts';
-import type { Machine } from '../state/config/machine-table.ts';
-import { nodePlace } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { linkPortOffset, otherMachines, ownMachine, type Machine } from '../state/config/machine-table.ts';
+import { nodePlace, type Layout } from '../state/layout/layout.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import type { Host } from './admission.ts';
 import { type TunnelEndpoint, KernelNetwork, type KernelTunnel } from './kernel-network.ts';

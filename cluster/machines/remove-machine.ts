@@ -3,8 +3,7 @@
  * process (the process that connects it to the other machines).
  */
 import { UserError } from '../../base/user-error.ts';
-import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
-import type { Machine } from '../state/config/machine-table.ts';
+import { otherMachines, ownMachine, refuseRemoved, type Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { askLink, noLinkText } from '../link/ask-link.ts';
 import { type MemberRequest, removerOf } from '../plan/plan-members.ts';

@@ -1,13 +1,11 @@
 /** The request handlers of the link process. Other machines call them over TLS; local commands use a Unix socket. */
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { UserError } from '../../base/user-error.ts';
 import { serveConnect } from '../../node/router/connect-server.ts';
 import { DialError, dial } from '../../node/router/dial.ts';
-import { linkName, ownMachine } from '../state/config/machine-table.ts';
-import type { Machine } from '../state/config/machine-table.ts';
+import { linkName, ownMachine, type Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { loopbacksFor } from '../state/layout/loopbacks.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
@@ -21,8 +19,7 @@ import { portOwner } from '../processes/port-owner.ts';
 import { stateOf } from '../processes/processes.ts';
 import { runtimeOf } from '../processes/runtime/choose-runtime.ts';
 import { ownReport } from '../members/status/machine-report.ts';
-import { admit, offer, probe } from './admission.ts';
-import type { Host } from './admission.ts';
+import { admit, offer, probe, type Host } from './admission.ts';
 import { connectTo, mirroredOf } from './mirror.ts';
 import type { PodLink } from './pod-link.ts';
 import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';

@@ -14,9 +14,8 @@ import { answerRecovery, noteServing, yieldToMajority } from './dismissal.ts';
 import { startPeriodicTasks } from './duties.ts';
 import { Mirror } from './mirror.ts';
 import { PodLink } from './pod-link.ts';
-import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf } from './services.ts';
+import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf, type Service } from './services.ts';
 import { ImageFetcher } from './shared-images.ts';
-import type { Service } from './services.ts';
 
 /** Starts the parts of the link process, which connects this machine with the cluster's other machines. */
 export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]> {

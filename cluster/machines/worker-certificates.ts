@@ -5,8 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
 import type { Machine } from '../state/config/machine-table.ts';
-import { layoutOf } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { layoutOf, type Layout } from '../state/layout/layout.ts';
 import type { OpeningMessage, Request } from '../link/link.ts';
 import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
 import { dueLeafCertificates, leafCertificatesOf } from '../state/pki/cluster-pki.ts';

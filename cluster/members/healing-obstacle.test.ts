@@ -1,6 +1,5 @@
 import t from 'tap';
-import { healingObstacle } from './healing-obstacle.ts';
-import type { MemberView } from './healing-obstacle.ts';
+import { healingObstacle, type MemberView } from './healing-obstacle.ts';
 
 /**
  * Takes a letter for each member: `L` leader, `f` follower, `o` follower in an old term, `n` follower with no leader,

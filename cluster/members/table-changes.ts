@@ -2,8 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { isVoting, removedKeysMax } from '../state/config/machine-table.ts';
-import type { Machine, MachineTable } from '../state/config/machine-table.ts';
+import { isVoting, removedKeysMax, type Machine, type MachineTable } from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { machinesMax, replicaNumberMax } from '../link/shapes.ts';
 

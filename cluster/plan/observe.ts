@@ -1,6 +1,5 @@
 import { hasContent } from '../../base/files/data-folder.ts';
-import { unfinishedWork } from '../members/changes/unfinished-work.ts';
-import type { Work } from '../members/changes/unfinished-work.ts';
+import { unfinishedWork, type Work } from '../members/changes/unfinished-work.ts';
 import type { KeyValues } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
@@ -10,8 +9,7 @@ import { ownBuild } from '../state/layout/own-program.ts';
 import { isRestored } from '../state/layout/state.ts';
 import { isRejoining } from '../members/damage.ts';
 import { everStarted, hasLog, lostReplicas } from '../members/lost-replicas.ts';
-import { replicaRoles } from '../members/replica-roles.ts';
-import type { ReplicaRole } from '../members/replica-roles.ts';
+import { replicaRoles, type ReplicaRole } from '../members/replica-roles.ts';
 import { dueCertificates } from '../state/pki/cluster-pki.ts';
 import { hasRouter } from '../processes/own-components.ts';
 import {

@@ -3,13 +3,10 @@
  * machine to the others. The functions here have no side effects.
  */
 import { UserError } from '../../base/user-error.ts';
-import { isVoting, ownMachine } from '../state/config/machine-table.ts';
-import type { Machine, Machines } from '../state/config/machine-table.ts';
+import { isVoting, ownMachine, type Machine, type Machines } from '../state/config/machine-table.ts';
 import { pausedText } from '../state/layout/component-names.ts';
-import { answerOf } from '../link/asked.ts';
-import type { RemoteResult } from '../link/asked.ts';
-import { healingObstacle } from '../members/healing-obstacle.ts';
-import type { MemberView } from '../members/healing-obstacle.ts';
+import { answerOf, type RemoteResult } from '../link/asked.ts';
+import { healingObstacle, type MemberView } from '../members/healing-obstacle.ts';
 import type { ReplicaRoles } from '../members/replica-roles.ts';
 import { nextVoterChange, withoutMachine } from '../members/table-changes.ts';
 import type { Step } from './steps/steps.ts';

@@ -1,8 +1,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { linkName } from '../state/config/machine-table.ts';
-import { routerName } from '../state/layout/layout.ts';
+import { routerName, type Layout } from '../state/layout/layout.ts';
 import { pausedText } from '../state/layout/component-names.ts';
-import type { Layout } from '../state/layout/layout.ts';
 import { outageAdvice, restartObstacle } from '../members/majority.ts';
 import { staysLearner, votersElsewhere } from '../members/replica-roles.ts';
 import type { Observed } from './observe.ts';

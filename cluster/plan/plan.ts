@@ -1,8 +1,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { changedKeys, valuesOf } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { routerName, componentsOf, fleetName, layoutOf, placesOf } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { routerName, componentsOf, fleetName, layoutOf, placesOf, type Layout } from '../state/layout/layout.ts';
 import { canHeal } from '../members/damage.ts';
 import { checkMajorityLeft } from '../members/lost-replicas.ts';
 import { quorumOf } from '../members/majority.ts';

@@ -2,8 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { isVoting } from '../state/config/machine-table.ts';
-import { fleetName, layoutOf } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { fleetName, layoutOf, type Layout } from '../state/layout/layout.ts';
 import type { Observed } from './observe.ts';
 import type { Step } from './steps/steps.ts';
 

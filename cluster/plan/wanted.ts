@@ -6,17 +6,14 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { missingDnsService } from '../state/config/check-networks.ts';
 import { loadDescription } from '../state/config/cluster-config.ts';
 import { homePath } from '../state/config/home-path.ts';
-import { withChoices } from '../state/config/with-choices.ts';
-import type { Choices } from '../state/config/with-choices.ts';
+import { withChoices, type Choices } from '../state/config/with-choices.ts';
 import { keptFromFlags, withEdits } from '../state/config/with-edits.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
-import { originOf } from '../state/project/origin.ts';
-import type { Origin } from '../state/project/origin.ts';
+import { originOf, type Origin } from '../state/project/origin.ts';
 import { hasCluster, resolveDataDir } from '../state/folders/linked-folder.ts';
-import { fileIn, findFolder } from '../state/project/find-folder.ts';
-import type { ClusterPlace, FoundFolder, Search } from '../state/project/find-folder.ts';
+import { fileIn, findFolder, type ClusterPlace, type FoundFolder, type Search } from '../state/project/find-folder.ts';
 
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;

@@ -2,10 +2,8 @@ import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { fleetName } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
-import { stateOf } from './processes.ts';
-import type { RunState } from './processes.ts';
+import { fleetName, type Layout } from '../state/layout/layout.ts';
+import { stateOf, type RunState } from './processes.ts';
 
 /** Halts single nodes of a fleet (simulated nodes in one process). CLI commands write a file that the process reads. */
 

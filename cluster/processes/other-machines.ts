@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { UserError } from '../../base/user-error.ts';
-import { isMajority, isVoting, linkName, otherMachines } from '../state/config/machine-table.ts';
-import type { Machine } from '../state/config/machine-table.ts';
+import { isMajority, isVoting, linkName, otherMachines, type Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 

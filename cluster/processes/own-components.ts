@@ -2,8 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import { isInFleet } from './fleet.ts';
 import { runtimeOf } from './runtime/choose-runtime.ts';
 import { plainName, releasedName } from '../state/layout/component-names.ts';
-import { routerName, componentsOf } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { routerName, componentsOf, type Layout } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
 
 /** True if the cluster's pods need the router, which connects them with the API, DNS and outside networks. */

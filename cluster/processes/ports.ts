@@ -5,8 +5,7 @@ import { hasOwnStore } from '../state/config/external-store.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../state/layout/layout.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { portOwner } from './port-owner.ts';
-import type { PortOwner } from './port-owner.ts';
+import { portOwner, type PortOwner } from './port-owner.ts';
 import { runningComponents, stateOf } from './processes.ts';
 
 /** Tries to listen. Resolves with the error's code, or undefined if the port is free. */

@@ -1,6 +1,5 @@
 import { createServer } from 'node:net';
-import { systemRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { systemRandom, type Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { onFreePorts } from './free-port.ts';

@@ -2,8 +2,7 @@ import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { podShutdownMs } from '../state/layout/kubelet-configuration.ts';
-import { routerName } from '../state/layout/layout.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import { routerName, type Layout } from '../state/layout/layout.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 

@@ -1,10 +1,8 @@
 import { validateServiceStatusUpdate } from '../../api/kinds/core/service-validation.ts';
-import { aggregateText } from '../../api/meta/field-error.ts';
-import type { FieldError } from '../../api/meta/field-error.ts';
+import { aggregateText, type FieldError } from '../../api/meta/field-error.ts';
 import { validateLabels } from '../../api/meta/labels.ts';
 import type { LoadBalancerStatus, Service } from '../../api/types/core-v1.ts';
-import { decodeShape } from '../../base/json-shape.ts';
-import type { Decoded, Shape } from '../../base/json-shape.ts';
+import { decodeShape, type Decoded, type Shape } from '../../base/json-shape.ts';
 import { callProvider } from './provider-call.ts';
 import type { CloudProvider, Instances, LoadBalancers, Routes } from './provider.ts';
 

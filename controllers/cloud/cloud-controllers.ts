@@ -7,8 +7,7 @@ import type { Controller, ControllerContext } from '../manager/controller-contex
 import type { ControllerFactories } from '../manager/controller-manager.ts';
 import { idleController } from '../manager/idle-controller.ts';
 import { nodeIpamController, rangeController } from '../manager/node-ipam/controller.ts';
-import { defaultCloudSettings } from './cloud-settings.ts';
-import type { CloudSettings } from './cloud-settings.ts';
+import { defaultCloudSettings, type CloudSettings } from './cloud-settings.ts';
 import { cloudNodeLifecycleController } from './node-lifecycle/controller.ts';
 import { cloudNodeController } from './node/controller.ts';
 import type { CloudProvider, ProviderFactory } from './provider.ts';

@@ -3,8 +3,7 @@ import type { OwnerReference } from '../../api/types/meta-v1.ts';
 import { isInvalid, isNotFound } from '../../client/api-errors.ts';
 import { replaceLists } from '../../client/conflicts.ts';
 import { apiVersionOf } from '../../client/resources.ts';
-import { controllerOf } from '../../client/types.ts';
-import type { KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
+import { controllerOf, type KubeObject, type ResourceClient, type ResourceRef } from '../../client/types.ts';
 
 export function controllerRef(ref: ResourceRef, owner: KubeObject): OwnerReference {
   return {

@@ -6,8 +6,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Random } from '../../base/random.ts';
 
-import { autoscalerDefaults } from './horizontal-pod-autoscaling/settings.ts';
-import type { AutoscalerSettings } from './horizontal-pod-autoscaling/settings.ts';
+import { autoscalerDefaults, type AutoscalerSettings } from './horizontal-pod-autoscaling/settings.ts';
 
 /** The address ranges from which each new node gets its pod CIDRs, one per IP family. */
 export interface NodeRanges {

@@ -1,12 +1,9 @@
 import { untilAborted } from '../../base/abort.ts';
-import type { Clock } from '../../base/clock.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { Random } from '../../base/random.ts';
-import { systemRandom } from '../../base/random.ts';
+import { systemRandom, type Random } from '../../base/random.ts';
 import { messageOf } from '../../client/api-errors.ts';
-import { createEventRecorder } from '../../client/events.ts';
-import type { EventRecorder } from '../../client/events.ts';
+import { createEventRecorder, type EventRecorder } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { startLeaderElection } from '../../client/leader-election.ts';
 import type { KubeClient } from '../../client/types.ts';

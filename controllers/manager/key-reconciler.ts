@@ -1,9 +1,7 @@
 import { asOneDecision } from '../../client/as-one-decision.ts';
-import { WorkQueue } from '../../client/work-queue.ts';
-import type { Reconcile, WorkQueueOptions } from '../../client/work-queue.ts';
+import { WorkQueue, type Reconcile, type WorkQueueOptions } from '../../client/work-queue.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
-import { keysIn } from './watch.ts';
-import type { Enqueue, Keys, Source } from './watch.ts';
+import { keysIn, type Enqueue, type Keys, type Source } from './watch.ts';
 
 export interface KeyReconcilerOptions extends Pick<
   WorkQueueOptions,

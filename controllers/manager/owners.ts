@@ -1,6 +1,5 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
-import { controllerOf } from '../../client/types.ts';
-import type { Informer, KubeObject } from '../../client/types.ts';
+import { controllerOf, type Informer, type KubeObject } from '../../client/types.ts';
 
 /** Finds an object's owner, or the owners that could adopt it, among the objects of one kind. */
 export class Owners<O extends KubeObject> {

@@ -1,7 +1,6 @@
 import { conditionOf, isReady } from '../../api/meta/conditions.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { asStored } from '../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../base/time/stored-times.ts';
+import { asStored, type CorrectTime } from '../../base/time/stored-times.ts';
 
 /** The time at which the pod became ready (ms since 1970); undefined if it is not ready or has no valid time. */
 export function readySinceMs(pod: Pod, correct = asStored): number | undefined {

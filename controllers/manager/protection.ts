@@ -1,7 +1,6 @@
 import { ifFound } from '../../client/api-errors.ts';
 import { replaceLists } from '../../client/conflicts.ts';
-import { keyOf } from '../../client/types.ts';
-import type { KubeObject, ResourceRef } from '../../client/types.ts';
+import { keyOf, type KubeObject, type ResourceRef } from '../../client/types.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
 import { reconciler } from './reconciler.ts';
 import type { Source } from './watch.ts';

@@ -9,8 +9,7 @@ import { deployments, namespaces, nodes, replicaSets, resourceQuotas } from '../
 import { eventually } from '../../testing/eventually.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { teamQuotaController } from './example/team-quota-controller.ts';
-import { reconciler } from './reconciler.ts';
-import type { ReconcilerOptions } from './reconciler.ts';
+import { reconciler, type ReconcilerOptions } from './reconciler.ts';
 import { FakeInformers } from './testing/fake-informers.ts';
 import { changed, watch } from './watch.ts';
 

@@ -1,16 +1,11 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
-import { StoredTimes } from '../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../base/time/stored-times.ts';
-import { keyOf } from '../../client/types.ts';
-import type { Informer, KubeObject, ResourceRef } from '../../client/types.ts';
+import { StoredTimes, type CorrectTime } from '../../base/time/stored-times.ts';
+import { keyOf, type Informer, type KubeObject, type ResourceRef } from '../../client/types.ts';
 import type { Requeue } from '../../client/work-queue.ts';
-import { splitKey } from './controller-context.ts';
-import type { ControllerContext } from './controller-context.ts';
-import { keyReconciler } from './key-reconciler.ts';
-import type { KeyReconcilerOptions, Reconciler } from './key-reconciler.ts';
+import { splitKey, type ControllerContext } from './controller-context.ts';
+import { keyReconciler, type KeyReconcilerOptions, type Reconciler } from './key-reconciler.ts';
 import { Owners } from './owners.ts';
-import { informerOf, watch } from './watch.ts';
-import type { Selection, Source } from './watch.ts';
+import { informerOf, watch, type Selection, type Source } from './watch.ts';
 
 /**
  * Most controllers reconcile one kind of object: they make the cluster match each object. Such a controller declares

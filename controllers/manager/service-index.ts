@@ -1,11 +1,9 @@
 import { matcherOfSet } from '../../api/meta/labels.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
 import { pods } from '../../client/resources.ts';
-import { keyOf } from '../../client/types.ts';
-import type { Lister } from '../../client/types.ts';
+import { keyOf, type Lister } from '../../client/types.ts';
 import { hasManagedEndpoints } from './service-ports.ts';
-import { watch } from './watch.ts';
-import type { Source } from './watch.ts';
+import { watch, type Source } from './watch.ts';
 
 const selects = (service: Service, pod: Pod): boolean =>
   matcherOfSet(service.spec?.selector ?? {}).matches(pod.metadata?.labels);

@@ -1,7 +1,6 @@
 import { triggerAnnotation } from '../../api/meta/annotations.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
-import { keyOf } from '../../client/types.ts';
-import type { KubeObject } from '../../client/types.ts';
+import { keyOf, type KubeObject } from '../../client/types.ts';
 
 interface Seen {
   readonly service: string;

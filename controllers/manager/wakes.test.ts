@@ -16,8 +16,7 @@ import {
   services,
 } from '../../client/resources.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
-import { defaultSettings } from './controller-context.ts';
-import type { ControllerContext } from './controller-context.ts';
+import { defaultSettings, type ControllerContext } from './controller-context.ts';
 import { controllerFactories } from './controller-manager.ts';
 import { FakeInformers } from './testing/fake-informers.ts';
 

@@ -1,7 +1,6 @@
 import { specEqual } from '../../api/meta/deep-equal.ts';
 import type { InformerFactory } from '../../client/informer.ts';
-import { keyOf } from '../../client/types.ts';
-import type { Informer, KubeObject, ResourceRef } from '../../client/types.ts';
+import { keyOf, type Informer, type KubeObject, type ResourceRef } from '../../client/types.ts';
 
 /** What to watch: all objects of a resource, or only those that a given informer caches. */
 export type Selection<T extends KubeObject> = ResourceRef<T> | Informer<T>;

@@ -1,5 +1,4 @@
-import { keyOf } from '../../client/types.ts';
-import type { KubeObject } from '../../client/types.ts';
+import { keyOf, type KubeObject } from '../../client/types.ts';
 
 /** Remembers a controller's last write of each object, so that the controller does not act on a stale cached copy. */
 export class WrittenVersions {

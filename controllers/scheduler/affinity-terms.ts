@@ -1,8 +1,6 @@
-import { matcherOfSelector, narrowed } from '../../api/meta/labels.ts';
-import type { LabelMatcher, Requirement } from '../../api/meta/labels.ts';
+import { matcherOfSelector, narrowed, type LabelMatcher, type Requirement } from '../../api/meta/labels.ts';
 import type { Pod, PodAffinityTerm } from '../../api/types/core-v1.ts';
-import { podQuery } from './pod-query.ts';
-import type { PodQuery, PodSelection } from './pod-query.ts';
+import { podQuery, type PodQuery, type PodSelection } from './pod-query.ts';
 
 /** A pod's affinity or anti-affinity to other pods in the same topology domain. */
 export interface AffinityTerm {

@@ -3,8 +3,7 @@ import { decodeShape, type Decoded, type Shape } from '../../base/json-shape.ts'
 import { messageOf } from '../../base/message-of.ts';
 import { readAtMost } from '../../base/http/read-at-most.ts';
 import { once } from 'node:events';
-import { Agent as HttpAgent, request as httpRequest } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';

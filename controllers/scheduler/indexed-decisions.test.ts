@@ -1,8 +1,7 @@
 import t from 'tap';
 import type { Node, Pod, PodAffinityTerm, TopologySpreadConstraint } from '../../api/types/core-v1.ts';
 import type { LabelSelector } from '../../api/types/meta-v1.ts';
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 import { namespaces } from '../../client/resources.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
 import { chooseNode } from './choose-node.ts';

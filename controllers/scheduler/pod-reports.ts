@@ -1,13 +1,11 @@
 import { conditionOf } from '../../api/meta/conditions.ts';
 import type { Pod, PodCondition } from '../../api/types/core-v1.ts';
-import { rfc3339 } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isNotFound, messageOf } from '../../client/api-errors.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { pods } from '../../client/resources.ts';
-import { keyOf } from '../../client/types.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { keyOf, type KubeClient } from '../../client/types.ts';
 import type { Nominations } from './nominations.ts';
 
 export interface PodReportsOptions {

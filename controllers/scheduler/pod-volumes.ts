@@ -1,7 +1,5 @@
-import { matcherOfSelector } from '../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../api/meta/labels.ts';
-import { compareQuantities, parseQuantity } from '../../api/meta/quantity.ts';
-import type { Quantity } from '../../api/meta/quantity.ts';
+import { matcherOfSelector, type LabelMatcher } from '../../api/meta/labels.ts';
+import { compareQuantities, parseQuantity, type Quantity } from '../../api/meta/quantity.ts';
 import { claimNamesOf, ephemeralClaimName } from '../../api/pods/pod-references.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.ts';
 import type {
@@ -19,8 +17,7 @@ import {
   selectedNode,
   storageClassOf,
 } from '../../api/volumes/binding.ts';
-import { controllerOf, keyOf } from '../../client/types.ts';
-import type { Lister } from '../../client/types.ts';
+import { controllerOf, keyOf, type Lister } from '../../client/types.ts';
 
 export interface StorageListers {
   readonly claims: Lister<PersistentVolumeClaim>;

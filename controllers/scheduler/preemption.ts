@@ -5,8 +5,7 @@ import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.t
 import { priorityOf } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
 import { PodFilter, looksAtPods } from './pod-filter.ts';
-import { defaultPreemption } from './profile.ts';
-import type { PreemptionBounds } from './profile.ts';
+import { defaultPreemption, type PreemptionBounds } from './profile.ts';
 import { budgetViolations, byImportance, protectedFirst, startedSeconds, victimsAmong } from './victim-order.ts';
 import type { Victim } from './victim-order.ts';
 

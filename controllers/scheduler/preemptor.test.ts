@@ -1,8 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { Preemptor } from './preemptor.ts';
-import type { PreemptorOptions } from './preemptor.ts';
+import { Preemptor, type PreemptorOptions } from './preemptor.ts';
 
 void t.test('Preemptor deletes victims under a hold, so that a restore ends the preemption', async (t) => {
   const calls: string[] = [];

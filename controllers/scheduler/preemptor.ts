@@ -1,26 +1,22 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
-import { rfc3339 } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isNotFound, messageOf } from '../../client/api-errors.ts';
 import { asOneDecision } from '../../client/as-one-decision.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { pods } from '../../client/resources.ts';
-import { keyOf } from '../../client/types.ts';
-import type { KubeClient, Lister } from '../../client/types.ts';
+import { keyOf, type KubeClient, type Lister } from '../../client/types.ts';
 import { disruptPod } from '../manager/disruption.ts';
 import type { ClusterCache } from './cache/cluster-cache.ts';
 import type { ClusterView, PodInfo } from './framework.ts';
-import { planGroupPreemption } from './groups/group-preemption.ts';
-import type { GroupProbe } from './groups/group-preemption.ts';
+import { planGroupPreemption, type GroupProbe } from './groups/group-preemption.ts';
 import { priorityOf } from './cache/node-pods.ts';
-import { profileNameOf } from './profile.ts';
+import { profileNameOf, type Profile } from './profile.ts';
 import type { Nominations } from './nominations.ts';
 import { ineligible, isBeingPreempted, leastHarmful, preemptionCandidates, preemptionReason } from './preemption.ts';
 import type { Candidates, NoPreemption, Preemption } from './preemption.ts';
-import type { Profile } from './profile.ts';
 import type { Extender, Victims } from './extender.ts';
 
 export interface PreemptorOptions {

@@ -4,14 +4,10 @@ import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
-import { systemRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
-import { createEventRecorder } from '../../client/events.ts';
-import type { EventRecorder } from '../../client/events.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { silentLog, type Log } from '../../base/log.ts';
+import { systemRandom, type Random } from '../../base/random.ts';
+import { createEventRecorder, type EventRecorder } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { startLeaderElection } from '../../client/leader-election.ts';
 import {
@@ -32,23 +28,19 @@ import {
   storageClasses,
   volumeAttachments,
 } from '../../client/resources.ts';
-import { keyOf } from '../../client/types.ts';
-import type { InformerHandlers, KubeClient, KubeObject } from '../../client/types.ts';
+import { keyOf, type InformerHandlers, type KubeClient, type KubeObject } from '../../client/types.ts';
 import type { SchedulerMetrics } from '../metrics/scheduler-metrics.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
-import { clusterListers } from './cache/cluster-listers.ts';
-import type { ClusterListers } from './cache/cluster-listers.ts';
+import { clusterListers, type ClusterListers } from './cache/cluster-listers.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import { ClaimBinder } from './devices/claim-binder.ts';
 import { Extender } from './extender.ts';
 import { Nominations } from './nominations.ts';
 import { Preemptor } from './preemptor.ts';
-import { defaultProfile, profileNameOf } from './profile.ts';
-import type { Profile } from './profile.ts';
+import { defaultProfile, profileNameOf, type Profile } from './profile.ts';
 import type { ReservePlugin } from './reservations.ts';
 import { SchedulingLoop } from './scheduling-loop.ts';
-import { SchedulingQueue } from './scheduling-queue.ts';
-import type { QueueOptions } from './scheduling-queue.ts';
+import { SchedulingQueue, type QueueOptions } from './scheduling-queue.ts';
 import { VolumeBinder } from './binding/volume-binder.ts';
 import { WaitingPods } from './binding/waiting-pods.ts';
 

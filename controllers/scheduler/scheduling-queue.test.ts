@@ -2,8 +2,7 @@ import t from 'tap';
 import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { Heap } from './heap.ts';
 import type { ClusterChange } from './framework.ts';
-import { SchedulingQueue } from './scheduling-queue.ts';
-import type { QueueingHint } from './scheduling-queue.ts';
+import { SchedulingQueue, type QueueingHint } from './scheduling-queue.ts';
 
 const pod = (name: string, spec: Partial<PodSpec> = {}): Pod => ({
   metadata: { name, uid: name, namespace: 'default' },

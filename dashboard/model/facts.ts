@@ -4,8 +4,7 @@ import { lookupTable } from '../../base/lookup-table.ts';
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
 import type { IngressSpec } from '../../api/types/networking-v1.ts';
 import { autoscalerFacts } from './autoscaler-facts.ts';
-import { groupOf } from '../../diagnosis/model/object.ts';
-import type { AnyObject } from '../../diagnosis/model/object.ts';
+import { groupOf, type AnyObject } from '../../diagnosis/model/object.ts';
 import type { ContainerView, Fact } from './object-view.ts';
 
 const text = (value: unknown): string => {

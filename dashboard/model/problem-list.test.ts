@@ -1,6 +1,5 @@
 import t from 'tap';
-import { orderShown } from './problem-list.ts';
-import type { ProblemList } from './problem-list.ts';
+import { orderShown, type ProblemList } from './problem-list.ts';
 import type { Problem } from '../../diagnosis/model/problems.ts';
 
 const listOf = (ids: string, isReady: boolean): ProblemList => ({

@@ -1,8 +1,6 @@
 import { effect, signal } from '@preact/signals';
-import { orderShown } from '../model/problem-list.ts';
-import type { ProblemList } from '../model/problem-list.ts';
-import { subscribe, welcome } from './live.ts';
-import type { Subscription } from './live.ts';
+import { orderShown, type ProblemList } from '../model/problem-list.ts';
+import { subscribe, welcome, type Subscription } from './live.ts';
 import { moment, namespace } from './route.ts';
 
 /** The current problems. All views share this list, because each view shows how many there are. */

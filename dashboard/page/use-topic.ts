@@ -1,9 +1,7 @@
-import { useSignal, useSignalEffect } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import { useSignal, useSignalEffect, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { Failure, InputOf, TopicName, ValueOf } from '../model/messages.ts';
-import { subscribe } from './live.ts';
-import type { Subscription } from './live.ts';
+import { subscribe, type Subscription } from './live.ts';
 import { isLive } from './outage.ts';
 
 const retryMs = 2000;

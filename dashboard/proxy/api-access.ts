@@ -3,10 +3,8 @@ import { discoverResources } from '../../client/discovery.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { resourcePath } from '../../client/resources.ts';
 import { Transport } from '../../client/transport.ts';
-import { ApiError } from '../../client/types.ts';
-import type { ClientConfig, KubeClient, ResourceRef } from '../../client/types.ts';
-import { kindId } from '../../diagnosis/model/kinds.ts';
-import type { KindInfo } from '../../diagnosis/model/kinds.ts';
+import { ApiError, type ClientConfig, type KubeClient, type ResourceRef } from '../../client/types.ts';
+import { kindId, type KindInfo } from '../../diagnosis/model/kinds.ts';
 
 /** API groups that end in `.k8s.io` or have no dot belong to Kubernetes. */
 const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');

@@ -1,17 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
-import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
-import type { Welcome } from '../model/messages.ts';
+import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName, type Welcome } from '../model/messages.ts';
 import { Admission, fileRefusal, originOf, socketRefusal } from './admission.ts';
 import type { Handlers } from './exchange.ts';
-import { readPageFiles } from './page-files.ts';
-import type { PageFile } from './page-files.ts';
+import { readPageFiles, type PageFile } from './page-files.ts';
 import { Tab } from './tab.ts';
 
 const tabsMax = 50;

@@ -1,5 +1,4 @@
-import type { Found } from '../model/search.ts';
-import { searchRank } from '../model/search.ts';
+import { searchRank, type Found } from '../model/search.ts';
 import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 

@@ -1,8 +1,6 @@
 import { isForbidden, isPathNotFound } from '../../client/api-errors.ts';
-import { ListWatch } from '../../client/list-watch.ts';
-import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
-import { ApiError } from '../../client/types.ts';
-import type { KubeObject, ResourceClient } from '../../client/types.ts';
+import { ListWatch, type Follower, type ListWatchOptions } from '../../client/list-watch.ts';
+import { ApiError, type KubeObject, type ResourceClient } from '../../client/types.ts';
 
 /** The page size of lists. It is small, so that the first rows appear early. */
 const pageItems = 200;

@@ -1,8 +1,7 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { nodes } from '../../client/resources.ts';
 import { ClusterCache } from '../../controllers/scheduler/cache/cluster-cache.ts';
-import { clusterListers } from '../../controllers/scheduler/cache/cluster-listers.ts';
-import type { ListerOf } from '../../controllers/scheduler/cache/cluster-listers.ts';
+import { clusterListers, type ListerOf } from '../../controllers/scheduler/cache/cluster-listers.ts';
 import { PodFilter } from '../../controllers/scheduler/pod-filter.ts';
 import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
 import type { NodeVerdict } from '../../diagnosis/model/evidence.ts';

@@ -3,8 +3,7 @@ import { briefOf } from '../../diagnosis/model/brief.ts';
 import type { ChangeList, ChangesRequest, ChangeView, Minute } from '../../diagnosis/model/changes.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
 import type { Handler } from './exchange.ts';
-import { changeAgeMsMax } from '../../diagnosis/record/cluster-record.ts';
-import type { Change, ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { changeAgeMsMax, type Change, type ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import type { FeedState } from './record/feed-record.ts';
 import { sendChanges } from './send-changes.ts';
 

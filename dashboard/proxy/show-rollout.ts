@@ -1,5 +1,4 @@
-import type { ObjectHistory, Rollout } from '../../diagnosis/model/rollout.ts';
-import { rolloutOf } from '../../diagnosis/model/rollout.ts';
+import { rolloutOf, type ObjectHistory, type Rollout } from '../../diagnosis/model/rollout.ts';
 import type { ObjectRef } from '../model/drafts.ts';
 import type { Handler } from './exchange.ts';
 import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';

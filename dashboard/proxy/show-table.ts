@@ -7,8 +7,7 @@ import type { Handler } from './exchange.ts';
 import { arrangeRows, isSelector } from './row-order.ts';
 import { pastTable } from './past-table.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
-import { TableList } from './table-list.ts';
-import type { TableSource } from './table-list.ts';
+import { TableList, type TableSource } from './table-list.ts';
 
 /**
  * The shortest pause between two updates of the page; changes during a pause are batched. The pause is also at least

@@ -2,8 +2,7 @@ import { once } from 'node:events';
 import type { Test } from 'tap';
 import { WebSocket } from 'ws';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
-import { protocolName } from '../model/messages.ts';
-import type { FromProxy, InputOf, TopicName, ValueOf } from '../model/messages.ts';
+import { protocolName, type FromProxy, type InputOf, type TopicName, type ValueOf } from '../model/messages.ts';
 import { startDashboard } from '../proxy/dashboard.ts';
 
 export type Ask = <T extends TopicName>(topic: T, input: InputOf<T>) => Promise<ValueOf<T>>;

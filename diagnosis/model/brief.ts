@@ -1,9 +1,7 @@
 import { podColumns } from '../../api/kinds/core/pod-columns.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { conditionOf, groupOf } from './object.ts';
-import type { AnyObject, Condition } from './object.ts';
-import { levelOfWord } from './state-words.ts';
-import type { Level } from './state-words.ts';
+import { conditionOf, groupOf, type AnyObject, type Condition } from './object.ts';
+import { levelOfWord, type Level } from './state-words.ts';
 
 /** An object's state in a few words, for lists that mix objects of several kinds. */
 export interface Brief {

@@ -1,6 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
-import { isGuess } from './causes/cause.ts';
-import type { Cause, EventNote } from './causes/cause.ts';
+import { isGuess, type Cause, type EventNote } from './causes/cause.ts';
 import type { Mistake } from './mistakes/suspect.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
 

@@ -1,6 +1,5 @@
 import { addToGroup, grouped } from '../../base/grouped.ts';
-import { unknownId } from './causes/cause.ts';
-import type { Cause } from './causes/cause.ts';
+import { unknownId, type Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
 import { levelRanks } from './state-words.ts';
 

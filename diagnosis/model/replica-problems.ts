@@ -1,13 +1,10 @@
 import { capitalized } from '../../base/text/capitalized.ts';
 import type { StalledLoop } from '../../client/stalled-loop.ts';
 import { type StoreAlarm, alarmsIn } from '../../client/store-alarms.ts';
-import { bad, unknownId } from './causes/cause.ts';
-import type { Cause } from './causes/cause.ts';
+import { bad, unknownId, type Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
-import { isFault } from './problems.ts';
-import type { Problem } from './problems.ts';
-import { failuresLeft } from './replicas.ts';
-import type { HaltedNodes, ReplicaView } from './replicas.ts';
+import { isFault, type Problem } from './problems.ts';
+import { failuresLeft, type HaltedNodes, type ReplicaView } from './replicas.ts';
 
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { AnyObject } from './object.ts';
-import { rolloutOf } from './rollout.ts';
-import type { ObjectHistory, Version } from './rollout.ts';
+import { rolloutOf, type ObjectHistory, type Version } from './rollout.ts';
 
 const beganMs = Date.parse('2026-01-02T03:00:00Z');
 const life = (kind: string, name: string, ...versions: [number, AnyObject | undefined][]): ObjectHistory => ({

@@ -1,6 +1,5 @@
 import t from 'tap';
-import type { Clock } from '../../base/clock.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { AnyObject } from '../model/object.ts';
 import { ClusterRecord, changeAgeMsMax } from './cluster-record.ts';

@@ -1,9 +1,7 @@
 import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { Labels } from '../../api/meta/labels.ts';
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
-import { briefOf } from '../model/brief.ts';
-import type { Brief } from '../model/brief.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { briefOf, type Brief } from '../model/brief.ts';
 import { needsCheck } from '../model/causes/object-causes.ts';
 import { isIntended } from '../model/changes.ts';
 import { differencesOf } from '../model/differences.ts';

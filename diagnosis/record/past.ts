@@ -1,5 +1,4 @@
-import { briefOf } from '../model/brief.ts';
-import type { Brief } from '../model/brief.ts';
+import { briefOf, type Brief } from '../model/brief.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
 function existsAt({ createdMs, isDeleted, lastChange }: Recorded, atMs: number): boolean {

@@ -1,8 +1,7 @@
 import { addToGroup } from '../../base/grouped.ts';
 import { kindIds } from '../model/causes/cluster-view.ts';
 import { kindId } from '../model/kinds.ts';
-import { groupOf } from '../model/object.ts';
-import type { AnyObject } from '../model/object.ts';
+import { groupOf, type AnyObject } from '../model/object.ts';
 import type { Problem } from '../model/problems.ts';
 import { ProblemFinder } from '../problem-finder.ts';
 import { ClusterRecord } from '../record/cluster-record.ts';

@@ -4,8 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
@@ -14,8 +13,7 @@ import type { Test } from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
-import { WireClient } from '../parity/wire-client.ts';
-import type { ClientTls } from '../parity/wire-client.ts';
+import { WireClient, type ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 

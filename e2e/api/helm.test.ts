@@ -4,8 +4,7 @@ import t from 'tap';
 import { writeHelmChart } from '../testing/peers/helm-chart.ts';
 import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { createNamespace, ShellSession, untilMatches } from '../testing/shell-session.ts';
-import type { Step } from '../testing/shell-session.ts';
+import { createNamespace, ShellSession, untilMatches, type Step } from '../testing/shell-session.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [kubectl = ''] = kubectlBinaries();

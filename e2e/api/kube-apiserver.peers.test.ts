@@ -2,8 +2,7 @@
  * Runs the real kube-apiserver on three members of `kuorum etcd`, over mutual TLS.
  * The tests use the Kubernetes API to check the etcd features that kube-apiserver needs.
  */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,10 +14,8 @@ import type {
   StatusResponse,
 } from '../../wire/proto/etcd-types.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { WireClient } from '../parity/wire-client.ts';
-import type { ClientTls } from '../parity/wire-client.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
-import type { EtcdProcesses } from '../../testing/etcd-process.ts';
+import { WireClient, type ClientTls } from '../parity/wire-client.ts';
+import { startEtcd, type EtcdProcesses } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';

@@ -2,8 +2,7 @@ import { basename } from 'node:path';
 import t from 'tap';
 import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { deploymentSteps } from '../testing/cases/kubectl-workloads.ts';
-import { createNamespace, ShellSession } from '../testing/shell-session.ts';
-import type { Step } from '../testing/shell-session.ts';
+import { createNamespace, ShellSession, type Step } from '../testing/shell-session.ts';
 
 t.setTimeout(700_000); // generous, because busy machines are slow; it is only meant to catch a hang
 const [current, ...versions] = kubectlBinaries();

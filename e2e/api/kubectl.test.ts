@@ -3,8 +3,7 @@ import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { discoverySteps, objectSteps } from '../testing/cases/kubectl-objects.ts';
 import { nodeSteps, podSteps } from '../testing/cases/kubectl-workloads.ts';
 import { mainFlow } from '../testing/cases/main-flow.ts';
-import { createNamespace, ShellSession } from '../testing/shell-session.ts';
-import type { SessionOptions, Step } from '../testing/shell-session.ts';
+import { createNamespace, ShellSession, type SessionOptions, type Step } from '../testing/shell-session.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [kubectl] = kubectlBinaries();

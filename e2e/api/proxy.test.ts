@@ -6,8 +6,7 @@ import { networkInterfaces } from 'node:os';
 import t from 'tap';
 import type { Test } from 'tap';
 import { endpointSlices, pods, services } from '../../client/resources.ts';
-import { startOneNode } from '../testing/one-node.ts';
-import type { OneNode } from '../testing/one-node.ts';
+import { startOneNode, type OneNode } from '../testing/one-node.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 

@@ -7,8 +7,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
-import { startOneNode } from '../testing/one-node.ts';
-import type { OneNode } from '../testing/one-node.ts';
+import { startOneNode, type OneNode } from '../testing/one-node.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const noKubectl = kubectlBinaries().length === 0 && 'kubectl is not installed';

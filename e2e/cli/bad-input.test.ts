@@ -16,10 +16,8 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { Foreground } from '../testing/foreground.ts';
-import { freePortBlock, kuorum, placeCluster } from '../../testing/local-cluster.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
-import { RestClient } from '../../client/rest-client.ts';
-import type { RestRequest } from '../../client/rest-client.ts';
+import { freePortBlock, kuorum, placeCluster, type Outcome } from '../../testing/local-cluster.ts';
+import { RestClient, type RestRequest } from '../../client/rest-client.ts';
 
 /** Each bad input gets one clear error, and existing data stays intact. */
 

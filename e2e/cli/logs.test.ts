@@ -6,8 +6,7 @@ import { WebSocket } from 'ws';
 import type { KeyPair } from '../../cluster/state/pki/certificate.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { execute, kubectlBinaries, kuorumProgram } from '../../testing/local-cluster.ts';
-import { startOneNode } from '../testing/one-node.ts';
-import type { OneNode } from '../testing/one-node.ts';
+import { startOneNode, type OneNode } from '../testing/one-node.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const skip = kubectlBinaries().length === 0 && 'kubectl is not installed';

@@ -5,8 +5,7 @@ import t from 'tap';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { execute, kuorum, kuorumProgram } from '../../testing/local-cluster.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
+import { execute, kuorum, kuorumProgram, type Outcome } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { converged, faultLeader } from '../testing/outage.ts';
-import { RestClient } from '../../client/rest-client.ts';
-import type { RestAnswer as Answer } from '../../client/rest-client.ts';
+import { RestClient, type RestAnswer as Answer } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -2,8 +2,7 @@
  * A cluster of one replica and two nodes, each with its own containerd. Kubelets, proxy and nameserver can each be
  * Kuorum's or the upstream program. Start it in its own network namespace, because the proxy writes firewall rules.
  */
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

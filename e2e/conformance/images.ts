@@ -2,8 +2,7 @@ import { link, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createCa } from '../../cluster/state/pki/certificate.ts';
 import { placeProgram, placeWithLibraries, shellLayer } from '../testing/image-files.ts';
-import { buildImages } from '../testing/image-layout.ts';
-import type { Image } from '../testing/image-layout.ts';
+import { buildImages, type Image } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';
 
 /** The programs in the images. `npm run peers -- conformance` builds them. */

@@ -7,8 +7,7 @@ import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.ts'
 import type { Event } from '../../api/types/core-v1.ts';
 import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../../testing/api-server.ts';
-import type { TestServer } from '../../testing/api-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
@@ -17,10 +16,8 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { autoscalerDefaults } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
 import { podOf } from '../../controllers/manager/horizontal-pod-autoscaling/testing/target.ts';
-import { AutoscalerCases } from '../testing/cases/autoscaler-cases.ts';
-import type { AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
-import { registerAdapter, startMetricsAdapter } from '../testing/peers/metrics-adapter.ts';
-import type { PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
+import { AutoscalerCases, type AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
+import { registerAdapter, startMetricsAdapter, type PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 

@@ -2,8 +2,7 @@ import t from 'tap';
 import { ensureDefaultStorageClass } from '../../cluster/plan/objects/default-storage-class.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { startOneProcess } from '../testing/one-process.ts';
-import { createNamespace, ShellSession } from '../testing/shell-session.ts';
-import type { Step } from '../testing/shell-session.ts';
+import { createNamespace, ShellSession, type Step } from '../testing/shell-session.ts';
 import {
   budgetSteps,
   cronJobSteps,

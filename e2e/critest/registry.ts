@@ -1,9 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { digestOf } from '../../node/images/digest.ts';
-import { ociManifest } from '../../node/images/testing/images.ts';
-import type { MadeImage } from '../../node/images/testing/images.ts';
-import { startRegistry } from '../../node/images/testing/registry.ts';
-import type { TestRegistry } from '../../node/images/testing/registry.ts';
+import { ociManifest, type MadeImage } from '../../node/images/testing/images.ts';
+import { startRegistry, type TestRegistry } from '../../node/images/testing/registry.ts';
 
 /** Starts a registry on loopback that stands in for the public registries. `images` are keyed by repository and tag. */
 export async function registryOf(images: ReadonlyMap<string, MadeImage>): Promise<TestRegistry> {

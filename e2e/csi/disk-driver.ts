@@ -9,8 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
 import type { Method } from '../../wire/grpc/server.ts';
-import { csiMethod } from '../../node/kubelet/volumes/csi/csi-proto.ts';
-import type { CsiCalls } from '../../node/kubelet/volumes/csi/csi-proto.ts';
+import { csiMethod, type CsiCalls } from '../../node/kubelet/volumes/csi/csi-proto.ts';
 
 type Handlers = { [M in keyof CsiCalls]: (request: CsiCalls[M][0]) => CsiCalls[M][1] | Promise<CsiCalls[M][1]> };
 

@@ -10,9 +10,8 @@ import { readSettings } from '../../cli/etcd/read-settings.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { execute, freePortBlock, kuorum } from '../../testing/local-cluster.ts';
+import { execute, freePortBlock, kuorum, type Outcome } from '../../testing/local-cluster.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 

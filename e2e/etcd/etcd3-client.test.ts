@@ -1,6 +1,5 @@
 /** Runs all features of the npm client etcd3 against a store of three members. One test kills a member. */
-import { Etcd3 } from 'etcd3';
-import type { IKeyValue, Watcher } from 'etcd3';
+import { Etcd3, type IKeyValue, type Watcher } from 'etcd3';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';

@@ -7,8 +7,7 @@ import type { Test } from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { execute } from '../../testing/local-cluster.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
+import { execute, type Outcome } from '../../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
-import { execute, freePortBlock } from '../../testing/local-cluster.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
+import { execute, freePortBlock, type Outcome } from '../../testing/local-cluster.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -1,7 +1,6 @@
 import { request as httpRequest } from 'node:http';
 import t from 'tap';
-import { gatewayCases, malformedCases } from '../testing/cases/gateway-cases.ts';
-import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
+import { gatewayCases, malformedCases, type GatewayCase } from '../testing/cases/gateway-cases.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 

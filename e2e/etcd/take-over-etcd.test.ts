@@ -7,10 +7,9 @@ import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { silentLog } from '../../base/log.ts';
 import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { bytes, text, TestClient } from '../../store/etcd/testing/test-client.ts';
-import { flagsOf } from '../../testing/etcd-process.ts';
+import { flagsOf, startEtcd } from '../../testing/etcd-process.ts';
 import { execute, kuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
 import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow

@@ -1,7 +1,6 @@
 import { startTestServer } from '../../testing/api-server.ts';
 import type { ServerSettings } from './kind-case.ts';
-import { warningsOf } from './play.ts';
-import type { Send } from './play.ts';
+import { warningsOf, type Send } from './play.ts';
 
 /** Runs our API server in this process, with a store in memory. */
 export async function withOwnServer<T>(

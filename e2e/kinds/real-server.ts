@@ -11,8 +11,7 @@ import { findPeer } from '../../testing/peers.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { newestMinor } from '../../api/schema/features.ts';
 import type { ServerSettings } from './kind-case.ts';
-import { warningsOf } from './play.ts';
-import type { Send } from './play.ts';
+import { warningsOf, type Send } from './play.ts';
 
 /** Paths of resources that admission reads from caches. The caches lag, so we pause after a write to these paths. */
 const forAdmission = /\/(limitranges|resourcequotas|\w+classes)\b|\/namespaces\/[^/]+$/;

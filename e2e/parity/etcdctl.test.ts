@@ -6,8 +6,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { readAnswers, writeAnswers } from './answers.ts';
-import type { Transcripts } from './answers.ts';
+import { readAnswers, writeAnswers, type Transcripts } from './answers.ts';
 import { etcdctlLines, typeLines } from './etcdctl-lines.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow

@@ -7,8 +7,7 @@ import t from 'tap';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { allCases } from './all-cases.ts';
-import { readAnswers, writeAnswers } from './answers.ts';
-import type { Transcripts } from './answers.ts';
+import { readAnswers, writeAnswers, type Transcripts } from './answers.ts';
 import type { ParityCase } from './parity-case.ts';
 import { compareAnswers, playCases } from './play-cases.ts';
 

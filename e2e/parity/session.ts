@@ -10,8 +10,7 @@ import type {
   WatchCreateRequest,
   WatchResponse,
 } from '../../wire/proto/etcd-types.ts';
-import { Naming } from './transcript.ts';
-import type { Identity } from './transcript.ts';
+import { Naming, type Identity } from './transcript.ts';
 import type { Answer, RawRequest, Stream, WireClient } from './wire-client.ts';
 
 /** A request whose keys and values may be strings, with one character for each byte. */

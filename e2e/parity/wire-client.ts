@@ -1,9 +1,7 @@
-import { connect } from 'node:http2';
-import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import * as grpc from '@grpc/grpc-js';
 import { expectServerName } from '../../base/net/server-name.ts';
-import { EtcdCalls } from '../../store/etcd/client/etcd-calls.ts';
-import type { Fields } from '../../store/etcd/client/etcd-calls.ts';
+import { EtcdCalls, type Fields } from '../../store/etcd/client/etcd-calls.ts';
 import { within } from '../../testing/within.ts';
 
 /** Long enough for a busy machine. No test case expects to reach this timeout. */

@@ -6,8 +6,7 @@ import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { placeProgram, placeWithLibraries, shellLayer } from '../testing/image-files.ts';
-import { buildImages } from '../testing/image-layout.ts';
-import type { Image } from '../testing/image-layout.ts';
+import { buildImages, type Image } from '../testing/image-layout.ts';
 import { execute } from '../../testing/local-cluster.ts';
 
 /** The folder with the manifests and other files that the public projects publish. */

@@ -9,8 +9,7 @@ import { join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { picturedSession } from '../testing/documented-session.ts';
 import { freePortBlock } from '../../testing/ports.ts';
-import { terminalSvg } from './terminal-svg.ts';
-import type { TimedLine } from './terminal-svg.ts';
+import { terminalSvg, type TimedLine } from './terminal-svg.ts';
 
 const rows = 24;
 const columns = 104;

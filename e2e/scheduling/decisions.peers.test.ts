@@ -8,8 +8,7 @@ import { csiDrivers, deviceClasses, namespaces, pods, storageClasses } from '../
 import { failBindingAnnotation } from './extender.ts';
 import { OurScheduler } from './our-scheduler.ts';
 import { owners } from './owners.ts';
-import { schedulerMissing, startPeerScheduler } from './peer-scheduler.ts';
-import type { PeerScheduler, Verdict } from './peer-scheduler.ts';
+import { schedulerMissing, startPeerScheduler, type PeerScheduler, type Verdict } from './peer-scheduler.ts';
 import { randomCluster } from './random-cluster.ts';
 import * as devices from './random-devices.ts';
 import * as storage from './random-storage.ts';

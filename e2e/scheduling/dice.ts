@@ -1,5 +1,4 @@
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 
 /** Makes random choices that are reproducible from a seed. */
 export class Dice {

@@ -14,8 +14,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 import { schedulerMissing } from './peer-scheduler.ts';
-import { randomGangs } from './random-gangs.ts';
-import type { RandomGangs } from './random-gangs.ts';
+import { randomGangs, type RandomGangs } from './random-gangs.ts';
 import { ScratchApi } from './scratch-api.ts';
 
 t.setTimeout(3_000_000); // only catches hangs; busy machines are slow

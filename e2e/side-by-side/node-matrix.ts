@@ -4,9 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { containerdClusterMissing } from '../conformance/containerd-cluster.ts';
 import { ownNamespaces } from '../../node/kubelet/testing/own-network.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { makers } from '../testing/maker.ts';
+import { makers, type Maker } from '../testing/maker.ts';
 import { nameOf, printRow } from './print-row.ts';
-import type { Maker } from '../testing/maker.ts';
 
 const program = fileURLToPath(new URL('node-session.ts', import.meta.url));
 // mount a tmpfs over /var/lib and /var/log, because the real kubelet writes to fixed paths there

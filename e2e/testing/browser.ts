@@ -1,12 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { chromium } from 'playwright-core';
-import type { Browser, Page } from 'playwright-core';
+import { chromium, type Browser, type Page } from 'playwright-core';
 import type { Test } from 'tap';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
-import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
-import type { Dashboard, DashboardSettings } from '../../dashboard/proxy/dashboard.ts';
+import { startDashboard, type Dashboard, type DashboardSettings } from '../../dashboard/proxy/dashboard.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';
 import { findPeer } from '../../testing/peers.ts';
 

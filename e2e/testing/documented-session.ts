@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { pause } from '../../testing/local-cluster.ts';
-import type { Outcome } from '../../testing/local-cluster.ts';
+import { pause, type Outcome } from '../../testing/local-cluster.ts';
 
 /** A command in a documentation page, with the output that the page shows for it. */
 export interface Step {

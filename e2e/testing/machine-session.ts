@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { playSession, sessionOf } from './documented-session.ts';
-import type { Step } from './documented-session.ts';
+import { playSession, sessionOf, type Step } from './documented-session.ts';
 import type { TestMachine } from './test-machines.ts';
 
 /**

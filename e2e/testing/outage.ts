@@ -1,8 +1,7 @@
 import { processStateOf } from '../../base/system/process-table.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { pause } from '../../testing/local-cluster.ts';
-import type { LocalCluster } from '../../testing/local-cluster.ts';
+import { pause, type LocalCluster } from '../../testing/local-cluster.ts';
 import type { Writer } from './writers.ts';
 import { median } from '../../bench/report/median.ts';
 

@@ -2,8 +2,7 @@
  * Machines for tests: each has its own namespaces (network, mount, PID), folder and non-root user. A virtual switch in
  * another namespace connects them to each other, and to nothing else. Creating them needs root.
  */
-import { execFile, execFileSync, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

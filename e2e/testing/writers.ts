@@ -4,8 +4,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
 import { pause } from '../../testing/local-cluster.ts';
-import { RestClient } from '../../client/rest-client.ts';
-import type { RestAnswer } from '../../client/rest-client.ts';
+import { RestClient, type RestAnswer } from '../../client/rest-client.ts';
 import { within } from '../../testing/within.ts';
 
 /** An acknowledged write with its start and end times from performance.now(). */

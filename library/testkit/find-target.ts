@@ -1,6 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { discoverResources } from '../../client/discovery.ts';
-import type { DiscoveredResource } from '../../client/discovery.ts';
+import { discoverResources, type DiscoveredResource } from '../../client/discovery.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { closest } from '../../base/text/suggest.ts';
 import { findResource } from '../apply-objects.ts';

@@ -1,7 +1,6 @@
 import { GrpcJsClient } from '../../wire/grpc/grpc-js-client.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
-import { criMethods } from './codec.ts';
-import type { CriMethod } from './codec.ts';
+import { criMethods, type CriMethod } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 
 const defaultTimeoutMs = 120_000;

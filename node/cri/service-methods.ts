@@ -1,6 +1,5 @@
 import { MessageQueue } from '../../wire/grpc/frames/message-queue.ts';
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { CallContext, Method, ServerStream } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type CallContext, type Method, type ServerStream } from '../../wire/grpc/server.ts';
 import { criMethods } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 

@@ -1,13 +1,11 @@
 import { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import type { Answer, Packet, Question, StringAnswer } from 'dns-packet';
-import { systemRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { systemRandom, type Random } from '../../base/random.ts';
 import { failureOf, headerBytes, isEncodable, messageBytesMax, questionEnd } from './dns-message.ts';
 import { withShortNames } from './dns-records.ts';
 import type { AnswerQuery } from './dns-server.ts';
 import { AnswerCache } from './answer-cache.ts';
-import { authority, findMachine, findName, targetAddresses } from './cluster-names.ts';
-import type { NameSource } from './cluster-names.ts';
+import { authority, findMachine, findName, targetAddresses, type NameSource } from './cluster-names.ts';
 
 export interface ClusterDnsOptions {
   /** the domain, such as `cluster.local` */

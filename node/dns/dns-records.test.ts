@@ -1,5 +1,4 @@
-import { decode, encode } from 'dns-packet';
-import type { Answer, Question } from 'dns-packet';
+import { decode, encode, type Answer, type Question } from 'dns-packet';
 import t from 'tap';
 import { answerBytesMax, isTruncated } from './dns-message.ts';
 import { truncate, withShortNames } from './dns-records.ts';

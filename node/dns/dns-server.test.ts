@@ -1,10 +1,8 @@
-import { createSocket } from 'node:dgram';
-import type { Socket as UdpSocket } from 'node:dgram';
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { decode, encode } from 'dns-packet';
-import type { Answer, RecordType } from 'dns-packet';
+import { decode, encode, type Answer, type RecordType } from 'dns-packet';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { Service } from '../../api/types/core-v1.ts';
@@ -13,8 +11,7 @@ import { freePorts } from '../../testing/ports.ts';
 import { clusterDns } from './cluster-dns.ts';
 import type { NameSource } from './cluster-names.ts';
 import { answerBytesMax, failureOf, framed, isQuery, isTruncated, messageReader, questionEnd } from './dns-message.ts';
-import { startDnsServer } from './dns-server.ts';
-import type { AnswerQuery, DnsServer } from './dns-server.ts';
+import { startDnsServer, type AnswerQuery, type DnsServer } from './dns-server.ts';
 
 const host = '127.0.0.1';
 const zone = 'shop.svc.cluster.local';

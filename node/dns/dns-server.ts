@@ -1,11 +1,9 @@
 import { createSocket } from 'node:dgram';
-import { createServer, isIPv6 } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, isIPv6, type Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
 import { answerBytesMax, failureOf, framed, isQuery, messageBytesMax, messageReader } from './dns-message.ts';
 import { truncate } from './dns-records.ts';
-import { targetText } from '../../base/net/connect-target.ts';
-import type { Target } from '../../base/net/connect-target.ts';
+import { targetText, type Target } from '../../base/net/connect-target.ts';
 
 /** Answers a query, synchronously if it can. */
 export type AnswerQuery = (query: Buffer) => Buffer | Promise<Buffer>;

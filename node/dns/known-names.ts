@@ -5,8 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
-import { clusterIps } from './cluster-names.ts';
-import type { NameSource } from './cluster-names.ts';
+import { clusterIps, type NameSource } from './cluster-names.ts';
 
 const serviceLabel = 'kubernetes.io/service-name';
 const byService = 'service';

@@ -1,6 +1,5 @@
 import type { Node } from '../../api/types/core-v1.ts';
-import { rfc3339Micro } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { rfc3339Micro, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isNotFound } from '../../client/api-errors.ts';
 import type { InformerFactory } from '../../client/informer.ts';

@@ -18,8 +18,7 @@ import { podStatus } from '../kubelet/status/pod-status.ts';
 import { statusPatch } from '../kubelet/status/status-patch.ts';
 import { simulateAnnotation, simulationOf } from '../../api/pods/simulation.ts';
 import { StoredTimes } from '../../base/time/stored-times.ts';
-import { podStateAt, processOf } from './pod-at.ts';
-import type { PodState } from './pod-at.ts';
+import { podStateAt, processOf, type PodState } from './pod-at.ts';
 
 export interface FleetPodsOptions {
   readonly client: KubeClient;

@@ -7,8 +7,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
-import { startFleet } from './fleet.ts';
-import type { Fleet } from './fleet.ts';
+import { startFleet, type Fleet } from './fleet.ts';
 import { RestClient } from '../../client/rest-client.ts';
 
 const places = [0, 1, 2].map((i) => ({ name: `node-${i}`, podCidr: `10.9.${i}.0/24` }));

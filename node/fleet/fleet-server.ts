@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import { KubeletServer } from '../kubelet/server/kubelet-server.ts';

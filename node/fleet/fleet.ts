@@ -1,5 +1,4 @@
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { simulatedRuntimeName, simulatedRuntimeVersion } from '../../api/extensions/simulated-runtime.ts';
 import { InformerFactory } from '../../client/informer.ts';

@@ -2,8 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { newRecord } from '../kubelet/plan/pod-record.ts';
 import { podStatus } from '../kubelet/status/pod-status.ts';
-import { podAfterStop, podAt, runsUntil } from './pod-at.ts';
-import type { PodMoment } from './pod-at.ts';
+import { podAfterStop, podAt, runsUntil, type PodMoment } from './pod-at.ts';
 
 const shell = (name: string, script: string) => ({ name, image: 'box', command: ['sh', '-c', script] });
 const podOf = (spec: object, annotations = {}): Pod =>

@@ -2,8 +2,7 @@ import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { hexOf } from './digest.ts';
-import { parseDescription } from './manifest.ts';
-import type { ImageDescription } from './manifest.ts';
+import { parseDescription, type ImageDescription } from './manifest.ts';
 
 /** The configs of images, each in a file that is named after the image's id. */
 export class ConfigStore {

@@ -1,5 +1,4 @@
-import { PassThrough, Readable, pipeline } from 'node:stream';
-import type { Transform } from 'node:stream';
+import { PassThrough, Readable, pipeline, type Transform } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import * as zlib from 'node:zlib';
 import { Decompress } from 'fzstd';

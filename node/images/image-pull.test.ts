@@ -13,8 +13,7 @@ import { indexOf, makeImage, pointerTo } from './testing/images.ts';
 import { pullsUnderWay } from './pull-progress.ts';
 import { hostsFor } from './registry/hosts-file.ts';
 import { endpointsOf } from './registry/settings.ts';
-import { startRegistry } from './testing/registry.ts';
-import type { TestRegistry } from './testing/registry.ts';
+import { startRegistry, type TestRegistry } from './testing/registry.ts';
 import { loadedIn } from './testing/loaded-in.ts';
 
 interface Setup {

@@ -12,8 +12,7 @@ import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
 import { thisPlatform } from './manifest.ts';
 import { symlinkTo, tarOf } from './testing/archives.ts';
-import { indexOf, makeImage, named, pointerTo, writeLayout } from './testing/images.ts';
-import type { MadeImage } from './testing/images.ts';
+import { indexOf, makeImage, named, pointerTo, writeLayout, type MadeImage } from './testing/images.ts';
 import { startRegistry } from './testing/registry.ts';
 import { loadedIn } from './testing/loaded-in.ts';
 

@@ -10,24 +10,20 @@ import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from '
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import { ImageRecords, idsIn, idsInUse, namedImage } from './image-records.ts';
-import type { ImageRecord, NamedImage } from './image-records.ts';
+import { ImageRecords, idsIn, idsInUse, namedImage, type ImageRecord, type NamedImage } from './image-records.ts';
 import { makeStoreFolders, requireStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
 import { abandonedIn } from './leftovers.ts';
 import { withLease } from './lease.ts';
 import { copiesIdsOf } from './lower-links.ts';
-import { parseDescription, requirePlatform, thisPlatform } from './manifest.ts';
-import type { ImageConfig, Platform } from './manifest.ts';
+import { parseDescription, requirePlatform, thisPlatform, type ImageConfig, type Platform } from './manifest.ts';
 import { pullImage } from './pull-image.ts';
-import { nameOf, parseReference } from './reference.ts';
-import type { ImageReference } from './reference.ts';
+import { nameOf, parseReference, type ImageReference } from './reference.ts';
 import { hostsFolders } from './registry/hosts-file.ts';
 import { pullThrough } from './registry/pull-through.ts';
 import type { PullAuth } from './registry/settings.ts';
-import { findRights } from './unpack-rights.ts';
-import type { UnpackRights } from './unpack-rights.ts';
+import { findRights, type UnpackRights } from './unpack-rights.ts';
 
 export interface StoredImage extends NamedImage {
   readonly sizeBytes: number;

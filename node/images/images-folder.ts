@@ -3,8 +3,7 @@ import { access, chmod, constants, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { checkWritableFolder } from '../../base/files/check-writable.ts';
-import { fault } from '../../base/system/finding.ts';
-import type { Finding } from '../../base/system/finding.ts';
+import { fault, type Finding } from '../../base/system/finding.ts';
 import { ImageError } from './image-error.ts';
 
 /** True for the host's root user. Checks uid_map too, because any user can have uid 0 in a user namespace. */

@@ -1,7 +1,6 @@
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { ImageError } from './image-error.ts';
-import { blockBytes, encodeHeader, endOfArchive } from './tar-format.ts';
-import type { TarHeader } from './tar-format.ts';
+import { blockBytes, encodeHeader, endOfArchive, type TarHeader } from './tar-format.ts';
 import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {

@@ -14,8 +14,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { digestOf } from './digest.ts';
 import { ImageError } from './image-error.ts';
-import { linksMax, parentsOf } from './layer-entries.ts';
-import type { LayerRules, LowerLink } from './layer-entries.ts';
+import { linksMax, parentsOf, type LayerRules, type LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 

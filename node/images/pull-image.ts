@@ -1,13 +1,11 @@
 import { join } from 'node:path';
 import type { ImageContent } from './image-content.ts';
 import { asImageError } from './image-error.ts';
-import { parseDescription } from './manifest.ts';
-import type { Platform } from './manifest.ts';
+import { parseDescription, type Platform } from './manifest.ts';
 import { ProgressReport } from './pull-progress.ts';
 import type { ImageReference } from './reference.ts';
 import { noteAnswer } from './registry/last-answer.ts';
-import { endpointsFor, tryEndpoints, imageOf, unchangedImage } from './registry/pull.ts';
-import type { RegistryImage } from './registry/pull.ts';
+import { endpointsFor, tryEndpoints, imageOf, unchangedImage, type RegistryImage } from './registry/pull.ts';
 import { RegistryClient } from './registry/registry-client.ts';
 import type { PullAuth } from './registry/settings.ts';
 

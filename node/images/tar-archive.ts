@@ -1,5 +1,4 @@
-import { encodeHeader, endOfArchive, paddingOf } from './tar-format.ts';
-import type { TarHeader } from './tar-format.ts';
+import { encodeHeader, endOfArchive, paddingOf, type TarHeader } from './tar-format.ts';
 
 export interface ArchiveEntry extends Partial<Omit<TarHeader, 'size'>> {
   readonly path: string;

@@ -10,8 +10,7 @@ import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { decompressed, tryTwoFrames } from './decompress.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { hardLinkTo, symlinkTo, tarOf } from './testing/archives.ts';
-import { unpackLayer } from './unpack.ts';
-import type { UnpackedLayer } from './unpack.ts';
+import { unpackLayer, type UnpackedLayer } from './unpack.ts';
 import { rightsOf } from './unpack-rights.ts';
 
 const run = promisify(execFile);

@@ -5,8 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { spawn } from '../../base/system/spawn.ts';
 import { asDecompressionError, decompressed } from './decompress.ts';
 import { ImageError } from './image-error.ts';
-import { LayerEntries } from './layer-entries.ts';
-import type { LayerRules, LowerLink } from './layer-entries.ts';
+import { LayerEntries, type LayerRules, type LowerLink } from './layer-entries.ts';
 
 const complaintBytesMax = 4096;
 

@@ -1,26 +1,19 @@
 import { resolve } from 'node:path';
 import { makeFolder } from '../../base/files/make-folder.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import type { CriClient } from '../cri/client.ts';
 import { cgroupRoots } from './cgroups/cgroup-roots.ts';
 import type { CgroupRoots } from './cgroups/pod-cgroups.ts';
-import { localSettings } from './configuration/fields.ts';
-import type { KubeletSettings } from './configuration/fields.ts';
+import { localSettings, type KubeletSettings } from './configuration/fields.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
 import { LocalVolumes } from './volumes/local-volumes.ts';
-import { readMachine } from './node/machine.ts';
-import type { Machine } from './node/machine.ts';
+import { readMachine, type Machine } from './node/machine.ts';
 import { KubeletActivity } from './metrics/activity.ts';
-import { nodeResources } from './node/node-resources.ts';
-import type { NodeResources } from './node/node-resources.ts';
-import { connectRuntime } from './runtime/runtime-connection.ts';
-import type { RuntimeConnection } from './runtime/runtime-connection.ts';
-import { runtimeHealth } from './runtime/runtime-health.ts';
-import type { RuntimeHealth } from './runtime/runtime-health.ts';
+import { nodeResources, type NodeResources } from './node/node-resources.ts';
+import { connectRuntime, type RuntimeConnection } from './runtime/runtime-connection.ts';
+import { runtimeHealth, type RuntimeHealth } from './runtime/runtime-health.ts';
 
 /** The environment in which a kubelet starts. */
 export interface KubeletEnvironment {

@@ -6,8 +6,7 @@ import { promisify } from 'node:util';
 import { ociRuntimePaths } from '../../base/system/programs.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import { machineEntries } from './launchers.ts';
-import { idMap, ownIds } from './subordinate-ids.ts';
-import type { OwnIds } from './subordinate-ids.ts';
+import { idMap, ownIds, type OwnIds } from './subordinate-ids.ts';
 
 const run = promisify(execFile);
 

@@ -1,6 +1,5 @@
 import { searchPath } from '../../base/system/programs.ts';
-import { idMap } from './subordinate-ids.ts';
-import type { OwnIds } from './subordinate-ids.ts';
+import { idMap, type OwnIds } from './subordinate-ids.ts';
 
 export interface MachineEntry {
   readonly name: string;

@@ -10,8 +10,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { isBelow } from './machine-mounts.ts';
-import type { MachineMount } from './machine-mounts.ts';
+import { isBelow, type MachineMount } from './machine-mounts.ts';
 
 /** fstab(5) writes a space as \040. */
 const escaped = (path: string): string =>

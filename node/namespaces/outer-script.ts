@@ -2,8 +2,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
 import { begin, serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';
-import { isBelow, outermost } from './machine-mounts.ts';
-import type { MachineMount } from './machine-mounts.ts';
+import { isBelow, outermost, type MachineMount } from './machine-mounts.ts';
 import { disableIcmpRateLimit } from './node-script.ts';
 
 export interface OuterNamespaces {

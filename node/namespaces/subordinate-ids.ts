@@ -4,8 +4,7 @@ import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
 import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { isInstalled } from '../../base/system/programs.ts';
-import { subordinateLines } from './subordinate-lines.ts';
-import type { SubordinateLine } from './subordinate-lines.ts';
+import { subordinateLines, type SubordinateLine } from './subordinate-lines.ts';
 
 const run = promisify(execFile);
 

@@ -1,15 +1,13 @@
 import type { Node, Pod, Service } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { createEventRecorder } from '../../client/events.ts';
-import type { EventRecorder } from '../../client/events.ts';
+import { createEventRecorder, type EventRecorder } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { nodes as nodesRef, pods as podsRef, services as servicesRef } from '../../client/resources.ts';
 import type { Informer, KubeClient, ResourceRef } from '../../client/types.ts';
 import { SyncLoop } from '../proxy/sync-loop.ts';
 import { planBalancerPorts } from './plan-balancer-ports.ts';
-import { nodePortAddressesOf, planHostPorts, portsOfNodes } from './plan-host-ports.ts';
-import type { PortWarning } from './plan-host-ports.ts';
+import { nodePortAddressesOf, planHostPorts, portsOfNodes, type PortWarning } from './plan-host-ports.ts';
 import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 import { ownerOfNodes, PortRequests } from './port-requests.ts';
 

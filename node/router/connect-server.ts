@@ -1,13 +1,11 @@
-import { createServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { serveUnix } from '../../base/net/unix-socket.ts';
 import { passDatagrams } from './datagrams.ts';
 import { DialError, protocolHeader } from './dial.ts';
-import { parseTarget } from '../../base/net/connect-target.ts';
-import type { Target } from '../../base/net/connect-target.ts';
+import { parseTarget, type Target } from '../../base/net/connect-target.ts';
 
 export interface ConnectServerOptions {
   /** path of the unix socket to listen on */

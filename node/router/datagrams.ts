@@ -1,7 +1,6 @@
 /** Tunnels UDP over stream sockets between this machine and a node's network. Each datagram has a length prefix. */
 import { createSocket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
-import type { Socket } from 'node:net';
+import { isIPv6, type Socket } from 'node:net';
 import { framed, messageReader } from '../dns/dns-message.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 

@@ -1,11 +1,9 @@
 import type { LookupAddress } from 'node:dns';
-import { connect } from 'node:net';
-import type { LookupFunction, Socket } from 'node:net';
+import { connect, type LookupFunction, type Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
-import { targetText } from '../../base/net/connect-target.ts';
-import type { Target } from '../../base/net/connect-target.ts';
+import { targetText, type Target } from '../../base/net/connect-target.ts';
 
 /** A failed connection, with the HTTP status for the response to CONNECT. */
 export class DialError extends Error {

@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { dialThrough } from './dial.ts';

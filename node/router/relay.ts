@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { hostPort } from '../../base/net/host-port.ts';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';

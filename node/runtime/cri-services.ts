@@ -1,8 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { version } from '../../base/version.ts';
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { Method } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type Method } from '../../wire/grpc/server.ts';
 import {
   containerMessage,
   isWantedContainer,
@@ -11,10 +10,8 @@ import {
   sandboxMessage,
   sandboxStatusMessage,
 } from '../cri/messages.ts';
-import { criServiceMethods } from '../cri/service-methods.ts';
-import type { CriHandlers } from '../cri/service-methods.ts';
-import { containerState, sandboxState } from '../cri/types.ts';
-import type { FilesystemUsage, Image } from '../cri/types.ts';
+import { criServiceMethods, type CriHandlers } from '../cri/service-methods.ts';
+import { containerState, sandboxState, type FilesystemUsage, type Image } from '../cri/types.ts';
 import { execSync } from './container/exec-sync.ts';
 import type { StoredImage } from '../images/image-store.ts';
 import type { OciContainerRuntime } from './oci-container-runtime.ts';

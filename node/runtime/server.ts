@@ -2,8 +2,7 @@ import { rm } from 'node:fs/promises';
 import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
 import { removeStaleSocket } from '../../wire/grpc/stale-socket.ts';
 import { ociCriServices } from './cri-services.ts';
-import { OciContainerRuntime } from './oci-container-runtime.ts';
-import type { OciContainerRuntimeOptions } from './oci-container-runtime.ts';
+import { OciContainerRuntime, type OciContainerRuntimeOptions } from './oci-container-runtime.ts';
 import { streamingHandlers } from './streaming/open-streams.ts';
 import { StreamingServer } from './streaming/streaming-server.ts';
 

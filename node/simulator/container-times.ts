@@ -1,5 +1,4 @@
-import { jumpBetween, wallOffsetMs } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { jumpBetween, wallOffsetMs, type Clock } from '../../base/clock.ts';
 
 interface Timed {
   startedAtMs: number;

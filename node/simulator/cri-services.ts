@@ -2,11 +2,9 @@ import {
   simulatedRuntimeName,
   simulatedRuntimeVersion as runtimeVersion,
 } from '../../api/extensions/simulated-runtime.ts';
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { Method } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type Method } from '../../wire/grpc/server.ts';
 import { simulatedCounters } from '../../api/pods/simulated-use.ts';
-import { containerState } from '../cri/types.ts';
-import type { ContainerEvent } from '../cri/types.ts';
+import { containerState, type ContainerEvent } from '../cri/types.ts';
 import {
   containerMessage,
   containerStatsMessage,
@@ -17,8 +15,7 @@ import {
   sandboxMessage,
   sandboxStatusMessage,
 } from '../cri/messages.ts';
-import { criServiceMethods } from '../cri/service-methods.ts';
-import type { CriHandlers, Subscribe } from '../cri/service-methods.ts';
+import { criServiceMethods, type CriHandlers, type Subscribe } from '../cri/service-methods.ts';
 import { normalizedReference } from './image-store.ts';
 import type { EmbeddedRuntime, RuntimeEvent } from './embedded-runtime.ts';
 import type { ContainerRecord } from './records.ts';

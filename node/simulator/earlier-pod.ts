@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { containerState, sandboxState } from '../cri/types.ts';
-import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
+import { containerState, sandboxState, type ContainerConfig, type PodSandboxConfig } from '../cri/types.ts';
 import type { ContainerRecord, SandboxRecord } from './records.ts';
 import type { ImageStore } from './image-store.ts';
 

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
-import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { rfc3339 } from '../../base/clock.ts';
+import { rfc3339, type Clock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { addressesOf } from '../cri/messages.ts';
@@ -10,8 +9,7 @@ import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import { criLogLine, loggedLines, writeLog } from './container-log.ts';
 import { ContainerTimes } from './container-times.ts';
 import { foundByPrefix } from './found-by-prefix.ts';
-import { keptConfig, newId, recordsOf } from './earlier-pod.ts';
-import type { EarlierPod } from './earlier-pod.ts';
+import { keptConfig, newId, recordsOf, type EarlierPod } from './earlier-pod.ts';
 import { ImageStore } from './image-store.ts';
 import { PodAddresses } from '../cri/pod-addresses.ts';
 import {

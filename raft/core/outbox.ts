@@ -1,5 +1,4 @@
-import { wholeMessage } from './message.ts';
-import type { UnsentMessage } from './message.ts';
+import { wholeMessage, type UnsentMessage } from './message.ts';
 import type { Message, MessageType, NodeId } from './types.ts';
 
 /**

@@ -2,8 +2,7 @@ import t from 'tap';
 import { sleep } from '../../base/clock.ts';
 import type { LeaderRecord } from './types.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { startGroup } from './testing/toy-group.ts';
-import type { ToyGroup, ToyNode } from './testing/toy-group.ts';
+import { startGroup, type ToyGroup, type ToyNode } from './testing/toy-group.ts';
 import { kindOfReason } from './leadership/leader-history.ts';
 
 const electionMs = 500;

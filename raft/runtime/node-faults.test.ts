@@ -4,8 +4,7 @@ import t from 'tap';
 import { sleep } from '../../base/clock.ts';
 import type { NodeId } from '../core/types.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { startGroup } from './testing/toy-group.ts';
-import type { ToyGroup } from './testing/toy-group.ts';
+import { startGroup, type ToyGroup } from './testing/toy-group.ts';
 
 /** Starts a Raft group in which one follower is down and so far behind that it needs a snapshot to catch up. */
 async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise<{ group: ToyGroup; id: NodeId }> {

@@ -1,12 +1,8 @@
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
-import { systemRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { systemRandom, type Random } from '../../base/random.ts';
 import type { Message, NodeId } from '../core/types.ts';
-import { systemDisk } from './disk/disk.ts';
-import type { Disk } from './disk/disk.ts';
-import { Transport } from './transport/transport.ts';
-import type { TransportOptions } from './transport/transport.ts';
+import { systemDisk, type Disk } from './disk/disk.ts';
+import { Transport, type TransportOptions } from './transport/transport.ts';
 import type { PeerAddress, RaftNode } from './types.ts';
 
 /** All connections of one member to its peers. */

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Clock } from '../../base/clock.ts';
-import { Ticker } from './ticker.ts';
-import type { TickerOptions } from './ticker.ts';
+import { Ticker, type TickerOptions } from './ticker.ts';
 
 const tickMs = 25;
 

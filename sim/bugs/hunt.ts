@@ -14,11 +14,9 @@ import { format } from 'oxfmt';
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { allBugs } from './all-bugs.ts';
-import { defaultMaxSeeds } from './bug.ts';
-import type { Bug, Simulation } from './bug.ts';
+import { defaultMaxSeeds, type Bug, type Simulation } from './bug.ts';
 import { huntBug } from './hunt-bug.ts';
-import { bugTable, cleanName } from './bug-table.ts';
-import type { HuntRecord } from './bug-table.ts';
+import { bugTable, cleanName, type HuntRecord } from './bug-table.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const recordFile = join(root, 'bench', 'results', 'simulation-bugs.json');

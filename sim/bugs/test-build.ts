@@ -1,10 +1,8 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
-import type { Plugin } from 'esbuild';
-import { applyEdit } from './bug.ts';
-import type { Bug, Edit, Simulation } from './bug.ts';
+import { build, type Plugin } from 'esbuild';
+import { applyEdit, type Bug, type Edit, type Simulation } from './bug.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /** The folder is below node_modules, so that the build finds packages and no tool mistakes it for source. */

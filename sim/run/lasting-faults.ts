@@ -2,8 +2,7 @@ import type { Random } from '../../base/random.ts';
 import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import type { SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
-import { checkMembersRespond } from './liveness.ts';
-import type { LivenessParts } from './liveness.ts';
+import { checkMembersRespond, type LivenessParts } from './liveness.ts';
 import type { RunConfig } from './run-config.ts';
 
 /** Each member that stays available gets one of these delays for its disk syncs. Half of the choices are 0. */

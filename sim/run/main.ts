@@ -1,15 +1,12 @@
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { describeFault } from './nemesis.ts';
-import { parseOptions, usage } from './options.ts';
-import type { SimOptions } from './options.ts';
+import { parseOptions, usage, type SimOptions } from './options.ts';
 import { runAll, serveJobs } from './pool.ts';
 import { Progress } from './progress.ts';
 import { replayCommand } from './replay-command.ts';
-import { drawConfig } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
-import { runSeed } from './run-seed.ts';
-import type { RunResult } from './run-seed.ts';
+import { drawConfig, type RunOptions } from './run-config.ts';
+import { runSeed, type RunResult } from './run-seed.ts';
 import { faultNames } from './schedule.ts';
 import { shrink } from './shrink.ts';
 import { coverageTable } from './stats.ts';

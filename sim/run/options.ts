@@ -1,6 +1,5 @@
 import { parseArgs } from 'node:util';
-import { defaultSeconds } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
+import { defaultSeconds, type RunOptions } from './run-config.ts';
 
 export interface SimOptions {
   /** the first seed */

@@ -1,9 +1,6 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { drawConfig } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
-import { runSeed } from './run-seed.ts';
-import type { RunResult } from './run-seed.ts';
+import { fork, type ChildProcess } from 'node:child_process';
+import { drawConfig, type RunOptions } from './run-config.ts';
+import { runSeed, type RunResult } from './run-seed.ts';
 
 export interface Job {
   readonly seed: number;

@@ -5,8 +5,7 @@ import { version } from '../../base/version.ts';
 import type { SimOptions } from './options.ts';
 import { replayCommand } from './replay-command.ts';
 import type { RunResult } from './run-seed.ts';
-import { addAll } from './stats.ts';
-import type { Counts } from './stats.ts';
+import { addAll, type Counts } from './stats.ts';
 
 const startedAtMs = performance.now();
 const elapsedS = (): number => (performance.now() - startedAtMs) / 1000;

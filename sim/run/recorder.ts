@@ -16,8 +16,7 @@ import type {
   WatchRequest,
   WatchResponse,
 } from '../../check/history.ts';
-import { eventOf } from '../../check/wire.ts';
-import type { WireEvent } from '../../check/wire.ts';
+import { eventOf, type WireEvent } from '../../check/wire.ts';
 
 type Open<T> = { -readonly [K in keyof T]: T[K] };
 export type OpenWatch = Open<Omit<Watch, 'responses'>> & { responses: WatchResponse[] };

@@ -1,5 +1,4 @@
-import { defaultSeconds } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
+import { defaultSeconds, type RunOptions } from './run-config.ts';
 
 /** Returns the command that reruns a failed seed and prints a trace of each step. */
 export function replayCommand(seed: number, options: RunOptions): string {

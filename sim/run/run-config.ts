@@ -1,9 +1,7 @@
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 import { defaultSegmentBytes } from '../../raft/runtime/wal/wal.ts';
 import { smallSegmentBytes } from '../simulator/sim-member.ts';
-import { defaultWeights } from './requests.ts';
-import type { Weights } from './requests.ts';
+import { defaultWeights, type Weights } from './requests.ts';
 import { drawSchedule, faultGroups, faultNames, faultPlans, limitConcurrentOutages } from './schedule.ts';
 import type { FaultGroup, FaultName, PlannedFault } from './schedule.ts';
 

@@ -11,8 +11,7 @@ import { Nemesis } from './nemesis.ts';
 import { Recorder } from './recorder.ts';
 import type { RunConfig } from './run-config.ts';
 import type { PlannedFault } from './schedule.ts';
-import { RunStats } from './stats.ts';
-import type { Counts } from './stats.ts';
+import { RunStats, type Counts } from './stats.ts';
 import { WatcherClient } from './watcher.ts';
 import { WorkloadClient } from './workload.ts';
 

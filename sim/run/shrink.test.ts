@@ -1,8 +1,7 @@
 import t from 'tap';
 import { parseOptions } from './options.ts';
 import { replayCommand } from './replay-command.ts';
-import { drawConfig } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
+import { drawConfig, type RunOptions } from './run-config.ts';
 import type { RunResult } from './run-seed.ts';
 import { faultNames } from './schedule.ts';
 import { shrink } from './shrink.ts';

@@ -1,5 +1,4 @@
-import { drawConfig } from './run-config.ts';
-import type { RunOptions } from './run-config.ts';
+import { drawConfig, type RunOptions } from './run-config.ts';
 import type { RunResult } from './run-seed.ts';
 
 export interface ShrinkOptions {

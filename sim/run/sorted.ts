@@ -1,5 +1,4 @@
-import { textOf } from '../../check/wire.ts';
-import type { Sorting, WireKv } from '../../check/wire.ts';
+import { textOf, type Sorting, type WireKv } from '../../check/wire.ts';
 
 const fields: readonly ((kv: WireKv) => string | number)[] = [
   (kv) => textOf(kv.key),

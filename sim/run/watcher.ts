@@ -3,8 +3,7 @@ import type { WatchRequest as HistoryWatch } from '../../check/history.ts';
 import type { SimClient, SimStream } from '../simulator/types.ts';
 import type { OpenWatch } from './recorder.ts';
 import { RequestSource, defaultWeights } from './requests.ts';
-import { eventOf, watchMessage } from '../../check/wire.ts';
-import type { WireEvent } from '../../check/wire.ts';
+import { eventOf, watchMessage, type WireEvent } from '../../check/wire.ts';
 import type { WorkloadParts } from './workload-parts.ts';
 
 interface WireWatchResponse {

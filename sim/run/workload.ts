@@ -1,12 +1,10 @@
 import type { Random } from '../../base/random.ts';
 import type { Kv, LeaseGrantResult, Outcome, Request } from '../../check/history.ts';
 import type { SimCallError, SimClient } from '../simulator/types.ts';
-import { RequestSource } from './requests.ts';
-import type { Drawn, ClientState, Weights } from './requests.ts';
+import { RequestSource, type Drawn, type ClientState, type Weights } from './requests.ts';
 import { takeLock } from './take-lock.ts';
 import { isSorted } from './sorted.ts';
-import { isRefusal, methods, responseOf, stateErrorOf, wireRequest } from '../../check/wire.ts';
-import type { WireAnswer } from '../../check/wire.ts';
+import { isRefusal, methods, responseOf, stateErrorOf, wireRequest, type WireAnswer } from '../../check/wire.ts';
 import type { WorkloadParts } from './workload-parts.ts';
 
 export interface WorkloadOptions {

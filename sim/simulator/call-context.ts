@@ -1,5 +1,4 @@
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { CallContext } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type CallContext } from '../../wire/grpc/server.ts';
 
 /**
  * The error that the real server uses for a cancelled call. All calls share it, because its stack trace is irrelevant.

@@ -1,9 +1,7 @@
 import type { ServerStream, StreamMethod } from '../../wire/grpc/server.ts';
 import { SimCallContext } from './call-context.ts';
-import type { CallError } from './call-error.ts';
-import { callErrorOf, connectionLost, refused } from './call-error.ts';
-import { OrderedStream } from './sim-path.ts';
-import type { Connection, SimPath } from './sim-path.ts';
+import { callErrorOf, connectionLost, refused, type CallError } from './call-error.ts';
+import { OrderedStream, type Connection, type SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 import type { ServedCall, SimServer } from './sim-server.ts';
 import type { CallOptions, SimStream, StreamHandlers } from './types.ts';

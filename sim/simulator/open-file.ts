@@ -2,8 +2,7 @@ import type { Random } from '../../base/random.ts';
 import type { DiskFile } from '../../raft/runtime/disk/disk.ts';
 import type { ProcessLifetime } from './event-queue.ts';
 import { systemError } from './system-error.ts';
-import { sectorBytes } from './sim-file.ts';
-import type { SimFile } from './sim-file.ts';
+import { sectorBytes, type SimFile } from './sim-file.ts';
 import type { DiskOperation } from './types.ts';
 
 /** The latencies and faults of the disk that holds a file. `SimDisk` implements it. */

@@ -1,5 +1,4 @@
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { Method } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type Method } from '../../wire/grpc/server.ts';
 import type { CallPeer } from '../../store/etcd/driver/ask-peer.ts';
 import { SimCallContext } from './call-context.ts';
 import type { ProcessLifetime } from './event-queue.ts';

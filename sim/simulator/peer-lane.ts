@@ -3,8 +3,7 @@ import { messageBytes } from '../../raft/runtime/transport/message-codec.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
 import type { SimEvent } from './event-queue.ts';
 import type { PeerPort, SimNetwork } from './sim-network.ts';
-import { OrderedStream } from './sim-path.ts';
-import type { Connection, SimPath } from './sim-path.ts';
+import { OrderedStream, type Connection, type SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 
 // These times match the real transport's OutboundLane, except for the shorter `verdictMs`: the time that the lane has

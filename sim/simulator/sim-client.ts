@@ -1,8 +1,6 @@
-import type { Method, UnaryMethod } from '../../wire/grpc/server.ts';
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type Method, type UnaryMethod } from '../../wire/grpc/server.ts';
 import { SimCallContext } from './call-context.ts';
-import type { CallError } from './call-error.ts';
-import { callErrorOf, connectionLost, refused, timedOut } from './call-error.ts';
+import { callErrorOf, connectionLost, refused, timedOut, type CallError } from './call-error.ts';
 import { ClientStream } from './client-stream.ts';
 import type { EventQueue, SimEvent } from './event-queue.ts';
 import type { SimNetwork } from './sim-network.ts';

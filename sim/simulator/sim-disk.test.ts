@@ -1,6 +1,5 @@
 import t from 'tap';
-import { runConformanceSuite } from '../../store/backend/testing/conformance.ts';
-import { b, dump, put } from '../../store/backend/testing/conformance.ts';
+import { runConformanceSuite, b, dump, put } from '../../store/backend/testing/conformance.ts';
 import type { Backend } from '../../store/backend/backend.ts';
 import type { Disk } from '../../raft/runtime/disk/disk.ts';
 import { EventQueue, ProcessLifetime } from './event-queue.ts';

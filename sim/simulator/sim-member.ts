@@ -1,6 +1,5 @@
 import type { PasswordHasher } from '../../store/etcd/auth/passwords.ts';
-import { silentLog } from '../../base/log.ts';
-import type { Log } from '../../base/log.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import { openRaftNode } from '../../raft/runtime/node.ts';
 import type { Inspection } from '../../raft/core/inspection.ts';
 import type { RawNode } from '../../raft/core/raw-node.ts';

@@ -1,5 +1,4 @@
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 
 /** Hashes seed and name (FNV-1a and a final mix), so that similar inputs give unrelated random streams. */
 function mixed(seed: number, name: string): number {

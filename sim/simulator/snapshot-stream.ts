@@ -1,8 +1,7 @@
 import type { Message } from '../../raft/core/types.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
 import type { PeerPort, SimNetwork } from './sim-network.ts';
-import { OrderedStream } from './sim-path.ts';
-import type { Connection, SimPath } from './sim-path.ts';
+import { OrderedStream, type Connection, type SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 
 const pieceBytes = 16 * 1024;

@@ -1,7 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 import { emptyConfState } from '../../raft/core/memory-storage.ts';
 import type { Entry } from '../../raft/core/types.ts';
 import { openWal } from '../../raft/runtime/wal/open-wal.ts';

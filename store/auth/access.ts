@@ -1,8 +1,7 @@
 import type { Lease, PutRequest, RequestOp, TxnRequest } from '../mvcc/types.ts';
 import { keyBytes } from '../mvcc/key-name.ts';
 import type { AuthStore } from './auth-store.ts';
-import { AuthError } from './types.ts';
-import type { AuthInfo } from './types.ts';
+import { AuthError, type AuthInfo } from './types.ts';
 
 type Ranged = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly prevKv?: boolean };
 

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { keyBytes } from '../mvcc/key-name.ts';
 import { AuthStore } from './auth-store.ts';
-import { AuthError, permissionType } from './types.ts';
-import type { AuthErrorKind } from './types.ts';
+import { AuthError, permissionType, type AuthErrorKind } from './types.ts';
 
 const noBytes = new Uint8Array(0);
 const secret = (): Uint8Array => keyBytes('hash');

@@ -1,6 +1,5 @@
 import { PermittedRanges } from './permitted-ranges.ts';
-import { AuthError, permissionType, root } from './types.ts';
-import type { AuthInfo, Permission, Role, User } from './types.ts';
+import { AuthError, permissionType, root, type AuthInfo, type Permission, type Role, type User } from './types.ts';
 
 /** `value` is undefined after a deletion */
 export type AuthChange =

@@ -7,8 +7,7 @@
  *
  * Entries can span chunks. The transport adds checksums.
  */
-import { BackendError } from './backend.ts';
-import type { BackendEntry } from './backend.ts';
+import { BackendError, type BackendEntry } from './backend.ts';
 
 const magic = Buffer.from('KUORUM-STORE\x00\x01', 'latin1');
 const endMark = 0xffffffff;

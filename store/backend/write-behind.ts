@@ -1,5 +1,4 @@
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';

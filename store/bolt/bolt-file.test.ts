@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { BoltFile } from './bolt-file.ts';
-import { planBolt, writeBolt } from './bolt-writer.ts';
-import type { BoltBucket } from './bolt-writer.ts';
+import { planBolt, writeBolt, type BoltBucket } from './bolt-writer.ts';
 import { fnv1a64, pageBytes } from './format.ts';
 import { BoltFileError } from './page-source.ts';
 

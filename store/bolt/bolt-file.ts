@@ -1,7 +1,6 @@
 import { bucketFlag, bucketHeaderBytes, decodeMetaPage, pageFlag, pageHeaderBytes } from './format.ts';
 import type { BoltEntry, BoltMeta } from './format.ts';
-import { branchElements, freelistPages, leafElements, PageFault, readPageHeader } from './page.ts';
-import type { ReadPage } from './page.ts';
+import { branchElements, freelistPages, leafElements, PageFault, readPageHeader, type ReadPage } from './page.ts';
 import { PageSource } from './page-source.ts';
 import type { LeafElement } from './tree-writer.ts';
 

@@ -1,8 +1,6 @@
 import { assert } from '../../base/assert.ts';
-import { bucketFlag, encodeMetaPage, pageBytes, pageFlag, writePageHeader } from './format.ts';
-import type { BoltEntry } from './format.ts';
-import { encodePage, TreeWriter } from './tree-writer.ts';
-import type { PageContent, PageSink } from './tree-writer.ts';
+import { bucketFlag, encodeMetaPage, pageBytes, pageFlag, writePageHeader, type BoltEntry } from './format.ts';
+import { encodePage, TreeWriter, type PageContent, type PageSink } from './tree-writer.ts';
 
 export interface BoltBucket {
   readonly name: string;

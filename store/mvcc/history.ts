@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { KeyName } from './key-name.ts';
-import { noPosition } from './record-log.ts';
-import type { Position, RecordLog } from './record-log.ts';
+import { noPosition, type Position, type RecordLog } from './record-log.ts';
 import type { Commit, StoreEvent } from './types.ts';
 
 /** One put or delete within a revision. It reads its event lazily, so use it before the store's next write. */

@@ -4,8 +4,7 @@ import { countCalls } from '../../base/testing/effort.ts';
 import { KeyIndex } from './key-index.ts';
 import { keyBytes } from './key-name.ts';
 import { noKey, KeyTable } from './key-table.ts';
-import { noPosition, RecordLog } from './record-log.ts';
-import type { Position } from './record-log.ts';
+import { noPosition, RecordLog, type Position } from './record-log.ts';
 
 const tiny = { slotsMin: 2, slotsMax: 4, bytesMin: 64, bytesMax: 256 };
 

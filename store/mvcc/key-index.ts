@@ -1,10 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import { chunkSizeMax, KeyChunk } from './key-chunk.ts';
-import { noKey, KeyTable } from './key-table.ts';
-import type { KeyId } from './key-table.ts';
+import { noKey, KeyTable, type KeyId } from './key-table.ts';
 import type { KeyName } from './key-name.ts';
-import { noPosition } from './record-log.ts';
-import type { PositionTracker, Position, RecordLog } from './record-log.ts';
+import { noPosition, type PositionTracker, type Position, type RecordLog } from './record-log.ts';
 
 /** the number of keys that move to a new chunk when the last chunk is split */
 const splitRest = 32;

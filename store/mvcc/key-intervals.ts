@@ -1,6 +1,5 @@
 import { partitionPoint } from '../../base/partition-point.ts';
-import { keyRange } from './key-name.ts';
-import type { KeyName } from './key-name.ts';
+import { keyRange, type KeyName } from './key-name.ts';
 
 /** [start, end); `end` undefined: no upper bound */
 export interface KeyInterval {

@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { KeyName } from './key-name.ts';
-import { noPosition } from './record-log.ts';
-import type { Position, RecordLog } from './record-log.ts';
+import { noPosition, type Position, type RecordLog } from './record-log.ts';
 
 /** An integer that identifies a key in its table. After the key is removed, its id can be reused. */
 export type KeyId = number;

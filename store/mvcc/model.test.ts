@@ -1,6 +1,5 @@
 import t from 'tap';
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
 import { keyBytes, keyName } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
 import { MvccError } from './types.ts';

@@ -2,8 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { keyBytes, keyName } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
-import { MvccError } from './types.ts';
-import type { Compare, NewRecord, RequestOp, StoredValue, StoreSink } from './types.ts';
+import { MvccError, type Compare, type NewRecord, type RequestOp, type StoredValue, type StoreSink } from './types.ts';
 
 const b = (text: string): Uint8Array => keyBytes(text);
 const zero = new Uint8Array([0]);

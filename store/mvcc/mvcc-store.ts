@@ -1,17 +1,12 @@
 import { assert, AssertionError } from '../../base/assert.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { History } from './history.ts';
-import type { Change } from './history.ts';
+import { History, type Change } from './history.ts';
 import { KeyIndex } from './key-index.ts';
-import { keyName } from './key-name.ts';
-import type { KeyName } from './key-name.ts';
-import { noKey } from './key-table.ts';
-import type { KeyId } from './key-table.ts';
-import { noPosition, RecordLog } from './record-log.ts';
-import type { Position, SegmentLimits } from './record-log.ts';
+import { keyName, type KeyName } from './key-name.ts';
+import { noKey, type KeyId } from './key-table.ts';
+import { noPosition, RecordLog, type Position, type SegmentLimits } from './record-log.ts';
 import type { EncodedRecord } from './record-message.ts';
-import { checkPut, checkRevision, WriteTxn } from './write-txn.ts';
-import type { TxnBase } from './write-txn.ts';
+import { checkPut, checkRevision, WriteTxn, type TxnBase } from './write-txn.ts';
 import { MvccError } from './types.ts';
 import type {
   Commit,

@@ -1,9 +1,7 @@
 import type { KeyIndex } from './key-index.ts';
 import { keyRange } from './key-name.ts';
-import { noKey } from './key-table.ts';
-import type { KeyId } from './key-table.ts';
-import { noPosition } from './record-log.ts';
-import type { Position, RecordLog } from './record-log.ts';
+import { noKey, type KeyId } from './key-table.ts';
+import { noPosition, type Position, type RecordLog } from './record-log.ts';
 import type { RangeRequest, RangeResult } from './types.ts';
 
 export const sortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;

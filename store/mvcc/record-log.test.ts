@@ -1,8 +1,7 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { keyBytes, keyName } from './key-name.ts';
-import { noPosition, RecordLog } from './record-log.ts';
-import type { Position } from './record-log.ts';
+import { noPosition, RecordLog, type Position } from './record-log.ts';
 import { RecordSegment } from './record-segment.ts';
 import type { NewRecord } from './types.ts';
 

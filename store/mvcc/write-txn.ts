@@ -1,10 +1,7 @@
 import { compareHolds } from './compare.ts';
-import { keyName, keyRange } from './key-name.ts';
-import type { KeyName } from './key-name.ts';
-import { noKey } from './key-table.ts';
-import type { KeyId } from './key-table.ts';
-import { collect, readRange } from './range.ts';
-import type { Readable } from './range.ts';
+import { keyName, keyRange, type KeyName } from './key-name.ts';
+import { noKey, type KeyId } from './key-table.ts';
+import { collect, readRange, type Readable } from './range.ts';
 import { noPosition } from './record-log.ts';
 import { MvccError } from './types.ts';
 import type {

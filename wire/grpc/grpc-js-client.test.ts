@@ -5,8 +5,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcJsClient } from './grpc-js-client.ts';
-import { GrpcError, grpcCode } from './server.ts';
-import type { Method, ServerStream } from './server.ts';
+import { GrpcError, grpcCode, type Method, type ServerStream } from './server.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { pemTls } from './tls.ts';
 

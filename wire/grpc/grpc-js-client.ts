@@ -3,8 +3,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { addressOf, hostPort } from '../../base/net/host-port.ts';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
-import { GrpcError, grpcCode } from './server.ts';
-import type { GrpcCode } from './server.ts';
+import { GrpcError, grpcCode, type GrpcCode } from './server.ts';
 import type { ClientTls } from './tls.ts';
 import { unixPathOf } from './unix-path.ts';
 

@@ -1,7 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import { plainText } from './plain-text.ts';
-import { GrpcError, grpcCode } from './server.ts';
-import type { HttpAnswer, HttpHandler, HttpRequest } from './server.ts';
+import { GrpcError, grpcCode, type HttpAnswer, type HttpHandler, type HttpRequest } from './server.ts';
 
 /** The response to plain HTTP on a port that supports only gRPC. */
 export const grpcOnly: HttpHandler = () =>

@@ -1,11 +1,9 @@
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
-import { GrpcError, grpcCode } from './server.ts';
-import type { HttpHandler, HttpRequest } from './server.ts';
+import { GrpcError, grpcCode, type HttpHandler, type HttpRequest } from './server.ts';
 import { commonNameOf } from './common-name.ts';
 import { answerOf } from './http-answer.ts';
 

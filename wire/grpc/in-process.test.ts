@@ -1,6 +1,5 @@
 import t from 'tap';
-import { GrpcError, grpcCode } from './server.ts';
-import type { GrpcServerOptions, Method, ServerStream } from './server.ts';
+import { GrpcError, grpcCode, type GrpcServerOptions, type Method, type ServerStream } from './server.ts';
 import { InProcessPort } from './in-process.ts';
 
 const text = {

@@ -1,7 +1,5 @@
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
-import { createServer as createTlsServer } from 'node:tls';
-import type { TLSSocket } from 'node:tls';
+import { createServer, type Server, type Socket } from 'node:net';
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { addressOf } from '../../base/net/host-port.ts';
 import { systemClock } from '../../base/clock.ts';
 import { setTrustingContext } from '../../base/crypto/trusted-certificates.ts';

@@ -1,6 +1,5 @@
 import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
-import { sharedContext } from '../../base/crypto/client-pem.ts';
-import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { sharedContext, type ClientPem } from '../../base/crypto/client-pem.ts';
 import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 
 /** The certificate, key and trusted CAs of a client or server, as PEM. */

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
-import { FloodGuard } from './flood-guard.ts';
-import type { FloodKind } from './flood-guard.ts';
+import { FloodGuard, type FloodKind } from './flood-guard.ts';
 import {
   ConnectionError,
   defaultFrameBytes,
@@ -15,13 +14,10 @@ import {
 import type { Frame } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import type { FrameWriter } from './frame-writer.ts';
-import { HeadCache } from './head-cache.ts';
-import type { DecodedBlock, ReadHead } from './head-cache.ts';
-import { HpackDecoder } from './hpack.ts';
-import type { HeaderFields } from './hpack.ts';
+import { HeadCache, type DecodedBlock, type ReadHead } from './head-cache.ts';
+import { HpackDecoder, type HeaderFields } from './hpack.ts';
 import type { SendingStream } from './sending-stream.ts';
-import { announced, checkedSettings, connectionWindow } from './settings.ts';
-import type { Announced } from './settings.ts';
+import { announced, checkedSettings, connectionWindow, type Announced } from './settings.ts';
 
 /** if more output than this waits to be sent, a server stops reading from the socket */
 const unwrittenBytesMax = 4 * 1024 * 1024;

@@ -1,7 +1,6 @@
 import t from 'tap';
 import { FieldTable } from './field-table.ts';
-import { HpackDecoder } from './hpack.ts';
-import type { HeaderField } from './hpack.ts';
+import { HpackDecoder, type HeaderField } from './hpack.ts';
 
 const request = (path: string, token = 'abc'): HeaderField[] => [
   [':method', 'PATCH'],

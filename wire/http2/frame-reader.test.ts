@@ -1,7 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { defaultFrameBytes, frameHeaderBytes, preface } from './frame.ts';
-import type { Frame } from './frame.ts';
+import { defaultFrameBytes, frameHeaderBytes, preface, type Frame } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 
 function bytesOf({ type, flags, streamId, payload }: Frame): Buffer {

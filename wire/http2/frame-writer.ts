@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { defaultFrameBytes, errorCode, frameFlag, frameType } from './frame.ts';
-import type { ErrorCode } from './frame.ts';
+import { defaultFrameBytes, errorCode, frameFlag, frameType, type ErrorCode } from './frame.ts';
 import { headerTableBytes } from './hpack.ts';
 import { writeMerged } from './merged-write.ts';
 import { OutBuffer } from './out-buffer.ts';

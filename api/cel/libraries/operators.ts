@@ -2,8 +2,7 @@ import { checkedDuration, checkedInt, checkedTimestamp, checkedUint, divide, mod
 import type { FunctionEntry, Library } from '../environment.ts';
 import { asNumeric, celEqual, compareBytes } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
-import type { CelList } from '../values.ts';
-import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue } from '../values.ts';
+import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue, type CelList } from '../values.ts';
 import { bothOf, shorterOf } from './costs.ts';
 import { compareText } from '../../meta/go-text.ts';
 

@@ -1,8 +1,7 @@
 import { newNotFound } from '../../../api/meta/status.ts';
 import type { CelValue } from '../../../api/cel/values.ts';
 import { fromJson } from '../../../api/cel/json-values.ts';
-import type { CelType } from '../../../api/cel/types.ts';
-import { dynType } from '../../../api/cel/types.ts';
+import { dynType, type CelType } from '../../../api/cel/types.ts';
 import type { Variable } from '../../../api/types/admissionregistration-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';

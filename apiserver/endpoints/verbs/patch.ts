@@ -1,7 +1,6 @@
-import { withoutManagedFields } from '../../../api/meta/kube-object.ts';
+import { withoutManagedFields, type KubeObject } from '../../../api/meta/kube-object.ts';
 import { applyPatch, parsePatch, patchMediaTypes, type PatchKind } from '../../../api/patch/apply-patch.ts';
 import { newUnsupportedMediaType, StatusError } from '../../../api/meta/status.ts';
-import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { isLarge } from '../../objects/large-steps.ts';
 import { buildLargeObject } from '../large-bodies.ts';
 import { sendObject } from '../answer.ts';

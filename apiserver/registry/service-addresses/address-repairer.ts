@@ -2,8 +2,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
 import { service } from '../../../api/kinds/core/service.ts';
 import { ipAddress } from '../../../api/kinds/networking/ip-address.ts';
-import { systemClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
 import type { EtcdClient, Guard } from '../../storage/etcd-client.ts';
@@ -11,8 +10,7 @@ import type { Storage } from '../../storage/storage.ts';
 import type { WatchCache } from '../../storage/watch-cache.ts';
 import type { ResourceEntry } from '../resource-entry.ts';
 import { addressOf } from './address-object.ts';
-import { planRepairs } from './address-repair.ts';
-import type { AddressRepair } from './address-repair.ts';
+import { planRepairs, type AddressRepair } from './address-repair.ts';
 
 /** the interval between periodic checks, as in kube-apiserver */
 const periodMs = 3 * 60_000;

@@ -1,5 +1,4 @@
-import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
-import type { IpFamily } from '../../../base/net/ip-block.ts';
+import { familyItems, IpBlock, type IpFamily } from '../../../base/net/ip-block.ts';
 
 /** An IPv6 range contains far more addresses than a cluster needs, so only the first ones are used. */
 const sizeMax = 2 ** 32;

@@ -13,11 +13,9 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { configMaps, deployments } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { placeCluster } from '../../../testing/local-cluster.ts';
-import type { LocalCluster } from '../../../testing/local-cluster.ts';
+import { placeCluster, type LocalCluster } from '../../../testing/local-cluster.ts';
 import { fillWithConfigMaps } from './fill.ts';
-import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
-import type { Buckets } from './loop-lateness.ts';
+import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-lateness.ts';
 import { componentPids, cpuSeconds, shareBytes } from '../../load/process-usage.ts';
 
 const { values: flags } = scriptFlags(import.meta.url, {

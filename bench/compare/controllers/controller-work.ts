@@ -8,8 +8,7 @@ import { isNotFound } from '../../../client/api-errors.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { configMaps, deployments, namespaces, nodes, pods, serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { startFleet } from '../../../node/fleet/fleet.ts';
-import type { Fleet } from '../../../node/fleet/fleet.ts';
+import { startFleet, type Fleet } from '../../../node/fleet/fleet.ts';
 
 const pollMs = 50;
 const timeoutMs = 30 * 60_000;

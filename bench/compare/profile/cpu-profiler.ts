@@ -1,5 +1,4 @@
-import { WebSocket } from 'undici';
-import type { MessageEvent } from 'undici';
+import { WebSocket, type MessageEvent } from 'undici';
 import { sleep } from '../../../base/clock.ts';
 
 interface CallFrame {

@@ -7,18 +7,15 @@
  * two minutes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { SourceMap } from 'node:module';
-import type { SourceMapPayload } from 'node:module';
+import { SourceMap, type SourceMapPayload } from 'node:module';
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { workloadName } from '../../report/bench-result.ts';
 import { targetOf } from '../../targets/store-target.ts';
 import { profileOf } from './cpu-profiler.ts';
-import { sharesOf } from './profile-shares.ts';
-import type { Share } from './profile-shares.ts';
-import { profileTable } from './profile-table.ts';
-import type { WorkloadProfile } from './profile-table.ts';
+import { sharesOf, type Share } from './profile-shares.ts';
+import { profileTable, type WorkloadProfile } from './profile-table.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
 import { furtherWorkloads, storeWorkloads } from '../../workloads/store-workloads.ts';
 

@@ -13,8 +13,7 @@
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
-import { workloadName } from '../../report/bench-result.ts';
-import type { Measurement } from '../../report/bench-result.ts';
+import { workloadName, type Measurement } from '../../report/bench-result.ts';
 import { realEtcd } from '../api/control-plane.ts';
 import { Results, figuresOf } from '../report/comparison.ts';
 import { BenchRun } from '../../run/bench-run.ts';

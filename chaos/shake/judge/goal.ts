@@ -1,8 +1,7 @@
 import type { KubeObject } from '../../../client/types.ts';
 import type { Step } from '../steps.ts';
 import { fieldsOf, isCustom } from './fields.ts';
-import { isIgnored } from './ignored.ts';
-import type { Ignored } from './ignored.ts';
+import { isIgnored, type Ignored } from './ignored.ts';
 import { idOf, namedOf } from './state.ts';
 
 const unfinished = /^"(fail|error|pending|creating|initiali[sz]ing|provisioning|not ?ready)/i;

@@ -4,8 +4,7 @@ import type { OperatorAction, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
 import { plansOf } from './plans.ts';
-import { differencesOf, referenceOf, describeUncomparedFields } from './reference.ts';
-import type { StepRange } from './reference.ts';
+import { differencesOf, referenceOf, describeUncomparedFields, type StepRange } from './reference.ts';
 import { isSignificant, namedOf, noNaming, stateOf } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
 

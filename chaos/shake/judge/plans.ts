@@ -1,8 +1,7 @@
 import { grouped } from '../../../base/grouped.ts';
 import type { Fault, PastState, Run, Watched, Write, WriteFault } from '../run.ts';
 import type { Step } from '../steps.ts';
-import { idOf, nameIn, namedOf } from './state.ts';
-import type { Naming } from './state.ts';
+import { idOf, nameIn, namedOf, type Naming } from './state.ts';
 
 export interface Plan {
   /** the id to pass to `--plan`, such as `crash:1:create:secrets/default/shop` */

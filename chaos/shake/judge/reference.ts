@@ -2,10 +2,8 @@ import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { OperatorAction, Difference, Run } from '../run.ts';
 import type { Fields } from './fields.ts';
-import { isIgnored } from './ignored.ts';
-import type { Ignored } from './ignored.ts';
-import { commonStart, idOf, namedOf, namingOf, stateOf } from './state.ts';
-import type { Naming, State } from './state.ts';
+import { isIgnored, type Ignored } from './ignored.ts';
+import { commonStart, idOf, namedOf, namingOf, stateOf, type Naming, type State } from './state.ts';
 
 /** The operator's behaviour in clean runs, which are runs without faults. */
 export interface Reference {

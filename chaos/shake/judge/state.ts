@@ -2,8 +2,7 @@ import { allKinds } from '../../../api/kinds/all-kinds.ts';
 import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Named } from '../run.ts';
-import { builtInKindOf, fieldsOf, isCustom } from './fields.ts';
-import type { Fields } from './fields.ts';
+import { builtInKindOf, fieldsOf, isCustom, type Fields } from './fields.ts';
 
 /** The objects of a cluster by id. Objects whose generated names have the same prefix share an id. */
 export type State = ReadonlyMap<string, readonly Fields[]>;

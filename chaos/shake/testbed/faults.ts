@@ -2,8 +2,7 @@ import { writeId } from '../judge/plans.ts';
 import type { Naming } from '../judge/state.ts';
 import type { Fault, WriteFault } from '../run.ts';
 import type { History } from './history.ts';
-import { failure } from './proxy.ts';
-import type { Answer, Proxy, Request } from './proxy.ts';
+import { failure, type Answer, type Proxy, type Request } from './proxy.ts';
 import type { Attempt, Traffic } from './traffic.ts';
 
 export interface Stage {

@@ -1,15 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
-import { prefixEnd } from '../../../apiserver/storage/etcd-client.ts';
-import type { KeyValue } from '../../../apiserver/storage/etcd-client.ts';
+import { prefixEnd, type KeyValue } from '../../../apiserver/storage/etcd-client.ts';
 import { sleep } from '../../../base/clock.ts';
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { readPair } from '../../../cluster/cluster.ts';
 import type { Layout } from '../../../cluster/files.ts';
-import { changedPaths, fieldsOf } from '../judge/fields.ts';
-import type { Fields } from '../judge/fields.ts';
+import { changedPaths, fieldsOf, type Fields } from '../judge/fields.ts';
 import { isLock, isSignificant } from '../judge/state.ts';
 
 export interface Change {

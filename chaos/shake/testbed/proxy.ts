@@ -5,11 +5,9 @@ import type { ClientHttp2Session, ClientHttp2Stream, Http2ServerRequest, Http2Se
 import type { AddressInfo, Socket } from 'node:net';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
 import { encodeWatchEvent, frame, protobufMediaType } from '../../../api/codec/protobuf.ts';
-import { parseRequestInfo } from '../../../apiserver/request/request-info.ts';
-import type { RequestInfo } from '../../../apiserver/request/request-info.ts';
+import { parseRequestInfo, type RequestInfo } from '../../../apiserver/request/request-info.ts';
 import { readAtMost } from '../../../base/http/read-at-most.ts';
-import { Tunnels } from './tunnels.ts';
-import type { AnswerExec } from './tunnels.ts';
+import { Tunnels, type AnswerExec } from './tunnels.ts';
 
 type Headers = Record<string, string | string[] | number | undefined>;
 

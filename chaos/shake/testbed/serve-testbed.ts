@@ -1,10 +1,8 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { statusAdvice } from '../../../library/apply-objects.ts';
 import type { Run } from '../run.ts';
-import { Testbed } from './testbed.ts';
-import type { TestbedOptions } from './testbed.ts';
-import { Experiment } from './experiment.ts';
-import type { ExperimentOptions } from './experiment.ts';
+import { Testbed, type TestbedOptions } from './testbed.ts';
+import { Experiment, type ExperimentOptions } from './experiment.ts';
 
 export type TestbedRequest = { readonly testbed: TestbedOptions; readonly experiment?: ExperimentOptions };
 export type TestbedAnswer = { readonly run?: Run; readonly error?: string; readonly warnings?: readonly string[] };

@@ -3,10 +3,8 @@ import type { Duplex } from 'node:stream';
 import { isTrue } from '../../../apiserver/request/request-info.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
-import { statusOf } from '../../../node/runtime/streaming/remote-command.ts';
-import type { CommandStreams } from '../../../node/runtime/streaming/remote-command.ts';
-import { StreamingServer } from '../../../node/runtime/streaming/streaming-server.ts';
-import type { StreamName } from '../../../node/runtime/streaming/streaming-server.ts';
+import { statusOf, type CommandStreams } from '../../../node/runtime/streaming/remote-command.ts';
+import { StreamingServer, type StreamName } from '../../../node/runtime/streaming/streaming-server.ts';
 
 import type { ExecAnswer } from '../answers.ts';
 

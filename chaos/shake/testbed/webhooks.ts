@@ -1,8 +1,7 @@
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { WebhookClientConfig } from '../../../api/types/admissionregistration-v1.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
-import { ofKind } from '../steps.ts';
-import type { Manifest } from '../steps.ts';
+import { ofKind, type Manifest } from '../steps.ts';
 
 /** controller-runtime's default */
 const portDefault = 9443;

@@ -1,8 +1,6 @@
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
-import { createServer as createTcpServer } from 'node:net';
-import type { Socket, Server as TcpServer } from 'node:net';
+import { createServer as createTcpServer, type Socket, type Server as TcpServer } from 'node:net';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';

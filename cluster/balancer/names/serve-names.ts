@@ -1,7 +1,5 @@
-import { STATUS_CODES } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { isIP } from 'node:net';
-import type { Socket } from 'node:net';
+import { STATUS_CODES, type IncomingMessage, type ServerResponse } from 'node:http';
+import { isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { capitalized } from '../../../base/text/capitalized.ts';
 import { asConnecting } from '../../../base/net/as-connecting.ts';
@@ -18,8 +16,7 @@ import type { ClusterNode } from '../sockets/cluster-routes.ts';
 import type { DialService } from '../sockets/dial-service.ts';
 import { isLocalOrigin, isPlainLocalhost, localName, nameRoute } from './name-route.ts';
 import type { NamedObjects, ServiceRoute } from './name-route.ts';
-import { knownUrls, pageBody } from './names-page.ts';
-import type { Page } from './names-page.ts';
+import { knownUrls, pageBody, type Page } from './names-page.ts';
 import { forwardedHeaders, hasBody, passRequest } from './pass-request.ts';
 import { RecentObjects } from './recent-objects.ts';
 

@@ -2,8 +2,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { keyOf } from '../../../client/types.ts';
 import { halvesOf } from '../../../node/cri/pod-addresses.ts';
-import { addressesIn } from '../sockets/cluster-routes.ts';
-import type { ClusterNode } from '../sockets/cluster-routes.ts';
+import { addressesIn, type ClusterNode } from '../sockets/cluster-routes.ts';
 
 /** Why a Service does not answer. `waiting` means that the cause may go away by itself. */
 export interface UnavailableReason {

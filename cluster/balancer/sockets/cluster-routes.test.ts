@@ -1,6 +1,5 @@
 import t from 'tap';
-import { routeTo } from './cluster-routes.ts';
-import type { ClusterNode, ClusterRoute, NodeKind } from './cluster-routes.ts';
+import { routeTo, type ClusterNode, type ClusterRoute, type NodeKind } from './cluster-routes.ts';
 import { outwardRefusal } from './outward-socket.ts';
 
 const ranges = {

@@ -3,17 +3,14 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { messageOf } from '../../../base/message-of.ts';
 import { socketIn } from '../../../base/net/unix-socket.ts';
-import { serveConnect } from '../../../node/router/connect-server.ts';
-import type { ConnectServer } from '../../../node/router/connect-server.ts';
+import { serveConnect, type ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError, dialThrough } from '../../../node/router/dial.ts';
 import type { Target } from '../../../base/net/connect-target.ts';
 import { type Layout, nodesElsewhere } from '../../state/layout/layout.ts';
 import { latestLayout } from '../../state/layout/state.ts';
 import { runtimeOf } from '../../processes/runtime/choose-runtime.ts';
-import { FirstConnection } from './first-connection.ts';
-import type { NodeRoute } from './first-connection.ts';
-import { routeTo } from './cluster-routes.ts';
-import type { ClusterNode } from './cluster-routes.ts';
+import { FirstConnection, type NodeRoute } from './first-connection.ts';
+import { routeTo, type ClusterNode } from './cluster-routes.ts';
 
 export function nodesOf(layout: Layout): ClusterNode[] {
   return layout.nodes.map((node) => {

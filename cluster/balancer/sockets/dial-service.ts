@@ -1,15 +1,13 @@
 import type { Socket } from 'node:net';
 import { socketIn } from '../../../base/net/unix-socket.ts';
 import { DialError, dialThrough } from '../../../node/router/dial.ts';
-import { addressFor } from '../../../node/ports/plan-host-ports.ts';
-import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import { addressFor, type HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { type Layout, allReplicas } from '../../state/layout/layout.ts';
 import { stateOf } from '../../processes/processes.ts';
 import { latestLayout } from '../../state/layout/state.ts';
 import { nodesOf } from './cluster-socket.ts';
 import type { ClusterNode } from './cluster-routes.ts';
-import { FirstConnection } from './first-connection.ts';
-import type { NodeRoute } from './first-connection.ts';
+import { FirstConnection, type NodeRoute } from './first-connection.ts';
 
 /** The maximum number of nodes to try. */
 const attemptsMax = 3;

@@ -1,9 +1,7 @@
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import t from 'tap';
 import { dial } from '../../../node/router/dial.ts';
-import { FirstConnection } from './first-connection.ts';
-import type { NodeRoute } from './first-connection.ts';
+import { FirstConnection, type NodeRoute } from './first-connection.ts';
 
 void t.test('FirstConnection skips nodes that fail or hang, and remembers the one that answers', async (t) => {
   const server = createServer((client) => client.on('error', () => {}));

@@ -1,11 +1,9 @@
 import { isIP, isIPv6 } from 'node:net';
 import { socketIn } from '../../../base/net/unix-socket.ts';
-import { serveConnect } from '../../../node/router/connect-server.ts';
-import type { ConnectServer } from '../../../node/router/connect-server.ts';
+import { serveConnect, type ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError } from '../../../node/router/dial.ts';
 import type { Layout } from '../../state/layout/layout.ts';
-import { addressesIn } from './cluster-routes.ts';
-import type { ClusterRanges } from './cluster-routes.ts';
+import { addressesIn, type ClusterRanges } from './cluster-routes.ts';
 
 /**
  * Ranges that pods must not reach: loopback, link-local (including cloud metadata services), multicast, and invalid

@@ -1,13 +1,10 @@
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
-import { portId, tooManyPorts } from '../../../node/ports/plan-host-ports.ts';
-import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
-import { ownerOfNodes } from '../../../node/ports/port-requests.ts';
-import type { PortAnswer, PortRequest } from '../../../node/ports/port-requests.ts';
+import { portId, tooManyPorts, type HostPort } from '../../../node/ports/plan-host-ports.ts';
+import { ownerOfNodes, type PortAnswer, type PortRequest } from '../../../node/ports/port-requests.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { outsideAddresses } from './outside-addresses.ts';

@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { Layout } from '../../state/layout/layout.ts';

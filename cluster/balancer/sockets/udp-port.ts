@@ -1,7 +1,5 @@
-import { createSocket } from 'node:dgram';
-import type { RemoteInfo, Socket as UdpSocket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
-import type { Socket } from 'node:net';
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
+import { isIPv6, type Socket } from 'node:net';
 import { FlowTable } from '../../../base/net/flow-table.ts';
 import { onDatagram, writeDatagram } from '../../../node/router/datagrams.ts';
 import type { Target } from '../../../base/net/connect-target.ts';

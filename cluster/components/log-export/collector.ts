@@ -1,11 +1,9 @@
-import { request as httpRequest, Agent } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { request as httpRequest, Agent, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, Agent as TlsAgent } from 'node:https';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { linkedAbort } from '../../../base/abort.ts';
-import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Random } from '../../../base/random.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';

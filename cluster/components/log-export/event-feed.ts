@@ -1,12 +1,9 @@
 import type { Event } from '../../../api/types/core-v1.ts';
-import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
-import { ListWatch } from '../../../client/list-watch.ts';
-import type { Follower } from '../../../client/list-watch.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
+import { ListWatch, type Follower } from '../../../client/list-watch.ts';
 import { events } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { timeNsOf } from './log-record.ts';
-import type { Attributes, LogGroup } from './log-record.ts';
+import { timeNsOf, type Attributes, type LogGroup } from './log-record.ts';
 
 /** The watch pauses while this many events are buffered. */
 const waitingMax = 1000;

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readDeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
-import type { DeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
+import { readDeletedPod, type DeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
 import { partsOf } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import { latestLayout } from '../../state/layout/state.ts';
@@ -11,8 +10,7 @@ import type { LogKind } from './export-settings.ts';
 import { FolderNames } from './folder-names.ts';
 import type { Attributes } from './log-record.ts';
 import type { GrowingLog } from './log-tail.ts';
-import { auditRecords, componentRecords, containerRecords } from './read-records.ts';
-import type { RecordReader } from './read-records.ts';
+import { auditRecords, componentRecords, containerRecords, type RecordReader } from './read-records.ts';
 
 /** One run of a container, from a start to its exit. Each restart begins a new run with its own log file. */
 export interface ContainerRun {

@@ -1,6 +1,5 @@
 import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, copyFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,8 +18,7 @@ import { saveState } from '../../state/layout/state.ts';
 import { Collector, outcomeOf } from './collector.ts';
 import { exportSettingsOf } from './export-settings.ts';
 import { LogFinder } from './find-logs.ts';
-import { LogExporter } from './log-exporter.ts';
-import type { Progress } from './log-exporter.ts';
+import { LogExporter, type Progress } from './log-exporter.ts';
 import { resourceOf } from './pod-facts.ts';
 
 interface Exported {

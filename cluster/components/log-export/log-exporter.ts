@@ -1,14 +1,12 @@
 import { statSync } from 'node:fs';
-import { nextRound } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { nextRound, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Collector } from './collector.ts';
 import type { EventFeed } from './event-feed.ts';
 import type { FoundLog, LogFinder } from './find-logs.ts';
 import type { Attributes, LogGroup } from './log-record.ts';
-import { isFull, recordsIn, readNextChunk } from './log-tail.ts';
-import type { Position } from './log-tail.ts';
+import { isFull, recordsIn, readNextChunk, type Position } from './log-tail.ts';
 import type { PodFacts } from './pod-facts.ts';
 
 const roundMs = 1000;

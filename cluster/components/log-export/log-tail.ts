@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
 import { constants, gunzipSync } from 'node:zlib';
 import { compressed } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { partsSince } from '../../../node/kubelet/server/log-parts.ts';

@@ -1,6 +1,5 @@
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
-import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';

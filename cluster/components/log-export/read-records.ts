@@ -1,7 +1,6 @@
 import { structuredLine } from '../../../client/logs/structured-line.ts';
 import { parseLogLine } from '../../../node/kubelet/server/log-line.ts';
-import { timeNsOf } from './log-record.ts';
-import type { Attributes, LogRecord } from './log-record.ts';
+import { timeNsOf, type Attributes, type LogRecord } from './log-record.ts';
 
 /** The records parsed from the start of a buffer, and the number of bytes that they consumed. */
 export interface Read {

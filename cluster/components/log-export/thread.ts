@@ -14,8 +14,7 @@ import { Collector } from './collector.ts';
 import { EventFeed } from './event-feed.ts';
 import { exportSettingsOf } from './export-settings.ts';
 import { LogFinder } from './find-logs.ts';
-import { LogExporter } from './log-exporter.ts';
-import type { Progress } from './log-exporter.ts';
+import { LogExporter, type Progress } from './log-exporter.ts';
 import { PodFacts } from './pod-facts.ts';
 
 function progressIn(path: string): Progress {

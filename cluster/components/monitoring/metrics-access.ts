@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import type { SelfSubjectAccessReview } from '../../../api/types/authorization-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import { ApiError } from '../../../client/types.ts';
-import type { ClientConfig } from '../../../client/types.ts';
+import { ApiError, type ClientConfig } from '../../../client/types.ts';
 
 const cacheTtlMs = 60_000;
 const tokensMax = 100;

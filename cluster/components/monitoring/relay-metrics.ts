@@ -1,7 +1,6 @@
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { startRelay } from '../../../node/router/relay.ts';
-import type { Relay } from '../../../node/router/relay.ts';
+import { startRelay, type Relay } from '../../../node/router/relay.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';

@@ -1,7 +1,5 @@
-import { createServer as createHttpsServer } from 'node:https';
-import type { Server } from 'node:https';
-import { connect, createServer } from 'node:net';
-import type { Server as NetServer } from 'node:net';
+import { createServer as createHttpsServer, type Server } from 'node:https';
+import { connect, createServer, type Server as NetServer } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { systemClock } from '../../../base/clock.ts';
 import { joinSockets } from '../../../base/net/join-sockets.ts';
@@ -17,8 +15,7 @@ import type { Layout, ReplicaPlace } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { renewedPair, servingPair } from '../../state/pki/renewed-pair.ts';
 import { MetricsAccess } from './metrics-access.ts';
-import { monitoringSocket } from '../../state/layout/monitored-ports.ts';
-import type { MonitoredPart } from '../../state/layout/monitored-ports.ts';
+import { monitoringSocket, type MonitoredPart } from '../../state/layout/monitored-ports.ts';
 
 const renewalCheckMs = 60_000;
 

@@ -1,7 +1,6 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { longWaits } from '../../../base/time/long-wait.ts';
-import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
-import type { DataDirLock } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import { DataDirLockedError, lockDataDir, type DataDirLock } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { DiskError } from '../../../raft/runtime/disk/disk-error.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Layout } from '../../state/layout/layout.ts';

@@ -7,8 +7,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { defaultRevisionBump, restoredRevisionOf, updateState } from '../../state/layout/state.ts';
 import { saveFence } from '../recovery-fence.ts';
 import { setReplicaRole } from '../replica-roles.ts';
-import { setAside } from '../set-aside.ts';
-import type { ReportProgress } from '../set-aside.ts';
+import { setAside, type ReportProgress } from '../set-aside.ts';
 
 /** Makes `replica` the store's only member. The other replicas will rejoin and copy its data. */
 export async function continueAlone(layout: Layout, replica: string, term: number, say: ReportProgress): Promise<void> {

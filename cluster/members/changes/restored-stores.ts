@@ -3,8 +3,7 @@ import { moveFolder } from '../../../base/files/data-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { noteRestored } from '../../state/layout/state.ts';
 import { setReplicaRole } from '../replica-roles.ts';
-import { setAside } from '../set-aside.ts';
-import type { ReportProgress } from '../set-aside.ts';
+import { setAside, type ReportProgress } from '../set-aside.ts';
 
 /** Returns the temporary folder that holds a replica's restored store until the stores are swapped. */
 export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${dataDir}/${name}.restored`;

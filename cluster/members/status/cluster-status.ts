@@ -17,13 +17,11 @@ import { everyPlace, routerName, fleetName } from '../../state/layout/layout.ts'
 import type { Layout, NodePlace, ReplicaPlace } from '../../state/layout/layout.ts';
 import { residentBytesOf } from '../../../base/system/process-table.ts';
 import { imagesFolder } from '../../../node/images/images-folder.ts';
-import { pullsUnderWay } from '../../../node/images/pull-progress.ts';
-import type { PullProgress } from '../../../node/images/pull-progress.ts';
+import { pullsUnderWay, type PullProgress } from '../../../node/images/pull-progress.ts';
 import { nodeNoteOf } from '../../../node/kubelet/node/node-notes.ts';
 import { runtimeNoteOf } from '../../processes/runtime/choose-runtime.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { damageToHeal, healingsOf, isRejoining } from '../damage.ts';
-import type { Healing } from '../damage.ts';
+import { damageToHeal, healingsOf, isRejoining, type Healing } from '../damage.ts';
 import { unfinishedText } from '../changes/unfinished-work.ts';
 import { damageOf } from '../lost-replicas.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
@@ -31,8 +29,7 @@ import { hasOwnStore } from '../../state/config/external-store.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { otherClusterOnPorts } from '../../processes/ports.ts';
-import { stateOf, stopReasonOf } from '../../processes/processes.ts';
-import type { RunState } from '../../processes/processes.ts';
+import { stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
 
 /**
  * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions may add fields, but

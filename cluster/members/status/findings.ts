@@ -1,8 +1,7 @@
 import { alarmsIn, isAlarm } from '../../../client/store-alarms.ts';
 import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
-import { clusterStatus } from './cluster-status.ts';
-import type { ClusterStatus, ReplicaStatus } from './cluster-status.ts';
+import { clusterStatus, type ClusterStatus, type ReplicaStatus } from './cluster-status.ts';
 import { isReplica, stalledLoops } from './stalled-loops.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
@@ -24,8 +23,7 @@ import { probeOci } from '../../processes/runtime/probe-oci.ts';
 import { runtimeProblem } from '../../processes/runtime/probe-runtime.ts';
 import { nodeFolderFaults } from '../../processes/runtime/node-folders.ts';
 import { containerdSocket, runtimeOf } from '../../processes/runtime/choose-runtime.ts';
-import { fault, faultOf, ok, warning } from '../../../base/system/finding.ts';
-import type { Finding } from '../../../base/system/finding.ts';
+import { fault, faultOf, ok, warning, type Finding } from '../../../base/system/finding.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 
 export async function checkPorts(layout: Layout, hasData: boolean): Promise<Finding> {

@@ -1,6 +1,5 @@
 /** From the machines' reports, works out for `kuorum status` which failures the cluster can survive. Pure. */
-import { isRecoveredFrom, isVoting } from '../../state/config/machine-table.ts';
-import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
+import { isRecoveredFrom, isVoting, type Machine, type MachineTable } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 

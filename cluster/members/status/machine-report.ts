@@ -4,8 +4,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { longWaits } from '../../../base/time/long-wait.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { version } from '../../../base/version.ts';
-import { haltOf, linkName, otherMachines } from '../../state/config/machine-table.ts';
-import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
+import { haltOf, linkName, otherMachines, type Machine, type MachineTable } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { readAddressFile } from '../../link/addresses.ts';
 import { askLink } from '../../link/ask-link.ts';
@@ -14,12 +13,10 @@ import { ensureIdentity } from '../../link/identity.ts';
 import { addressFileOf } from '../../link/link.ts';
 import { RefusalError, readAnswer, sendMessage } from '../../link/messages.ts';
 import { dialMachine } from '../../link/port.ts';
-import { refusedCopies } from '../../link/twins.ts';
-import type { RefusedCopy } from '../../link/twins.ts';
+import { refusedCopies, type RefusedCopy } from '../../link/twins.ts';
 import { answeringMachines } from '../../processes/other-machines.ts';
 import { apiReadiness } from './api-readiness.ts';
-import { nodeStatus, replicaStatus } from './cluster-status.ts';
-import type { NodeStatus, ReplicaStatus } from './cluster-status.ts';
+import { nodeStatus, replicaStatus, type NodeStatus, type ReplicaStatus } from './cluster-status.ts';
 import { type KeyHashes, hasWaitingKeys, keysInUse, sharedSettingsOf } from './shared-settings.ts';
 
 export interface MachineReport {

@@ -4,8 +4,7 @@ import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import type { StalledLoop } from '../../../client/stalled-loop.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { everyPlace } from '../../state/layout/layout.ts';
-import type { Layout } from '../../state/layout/layout.ts';
+import { everyPlace, type Layout } from '../../state/layout/layout.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { askTimeoutMs } from './api-readiness.ts';
 

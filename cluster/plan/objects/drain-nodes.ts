@@ -1,13 +1,11 @@
 import pLimit from 'p-limit';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { sleep, systemClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import { nodes, pods } from '../../../client/resources.ts';
-import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import { ApiError, controllerOf, keyOf, type KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 
 /** Marks a node that a drain has cordoned. We later uncordon only marked nodes, not those that the user cordoned. */

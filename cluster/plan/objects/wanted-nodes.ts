@@ -7,8 +7,7 @@ import { nodes, pods } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { ownMachine } from '../../state/config/machine-table.ts';
-import { marksOf, taintId } from '../../state/config/node-groups.ts';
-import type { NodeMarks } from '../../state/config/node-groups.ts';
+import { marksOf, taintId, type NodeMarks } from '../../state/config/node-groups.ts';
 import { cordonPatch, isDraining } from './drain-nodes.ts';
 
 /** This annotation lists a node's labels and taints from `nodes.groups`, so that they can be removed again. */

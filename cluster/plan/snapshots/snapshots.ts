@@ -15,8 +15,7 @@ import { adminClient } from '../../state/pki/admin-client.ts';
 import { readPair } from '../../state/pki/pem-files.ts';
 import { planRestore } from './plan-restore.ts';
 import { eventSeconds } from './snapshot-file.ts';
-import { readState } from './stored-state.ts';
-import type { StoredState } from './stored-state.ts';
+import { readState, type StoredState } from './stored-state.ts';
 import { requireOwnStore } from '../../state/config/external-store.ts';
 import { LocalVolumes } from '../../../node/kubelet/volumes/local-volumes.ts';
 

@@ -1,8 +1,6 @@
-import { connect, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { messageOf } from '../../../base/user-error.ts';
-import { fault, ok } from '../../../base/system/finding.ts';
-import type { Finding } from '../../../base/system/finding.ts';
+import { fault, ok, type Finding } from '../../../base/system/finding.ts';
 
 /** Checks that the loopback interface is up. In a new network namespace, it is down at first. */
 export async function checkLoopback(): Promise<Finding> {

@@ -7,8 +7,7 @@ import { ifFound, isRefusedWrite, isWebhookDown, messageOf } from '../../../clie
 import { namespaces, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { linkName } from '../../state/config/machine-table.ts';
-import { routerName, fleetName } from '../../state/layout/layout.ts';
-import type { Layout } from '../../state/layout/layout.ts';
+import { routerName, fleetName, type Layout } from '../../state/layout/layout.ts';
 import { hasLog, noteStarted } from '../../members/lost-replicas.ts';
 import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';

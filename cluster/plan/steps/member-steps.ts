@@ -15,7 +15,7 @@ import { doWork } from '../../members/changes/unfinished-work.ts';
 import { type Layout, type ReplicaPlace, everyPlace, replicaNamed } from '../../state/layout/layout.ts';
 import { loadState, updateState } from '../../state/layout/state.ts';
 import { type Healing, healingText, healingsOf, isRejoining, noteHealing } from '../../members/damage.ts';
-import { damagesOf, everStarted, hasLog, hasNoLog, noteStarted } from '../../members/lost-replicas.ts';
+import { damagesOf, everStarted, hasLog, hasNoLog, noteStarted, replicasToHeal } from '../../members/lost-replicas.ts';
 import { replicaRoles, setReplicaRole, staysLearner } from '../../members/replica-roles.ts';
 import { keepCopy, setAside } from '../../members/set-aside.ts';
 import { StoreAdmin, hexId, memberOf } from '../../members/store-admin.ts';
@@ -23,7 +23,6 @@ import { endClients } from '../../processes/component-signals.ts';
 import { stateOf } from '../../processes/processes.ts';
 import { stopComponents } from '../../processes/stop-components.ts';
 import { beginStart, endStart, runningStart } from '../start/start-one.ts';
-import { replicasToHeal } from '../../members/lost-replicas.ts';
 import { type Run, type StepKind, list } from './step-kind.ts';
 
 const now = (): string => rfc3339(systemClock.nowMs());

@@ -3,8 +3,7 @@
  * another command can interleave.
  */
 import { UserError } from '../../../base/user-error.ts';
-import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';
-import type { MachineTable } from '../../state/config/machine-table.ts';
+import { otherMachines, ownMachine, withOnlyOwnReplicas, type MachineTable } from '../../state/config/machine-table.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { restartObstacle } from '../../members/majority.ts';
 import { withChanged, withoutMachine } from '../../members/table-changes.ts';

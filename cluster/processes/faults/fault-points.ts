@@ -1,11 +1,8 @@
-import { sleep, systemClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { systemRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { systemRandom, type Random } from '../../../base/random.ts';
 import { raftFaultPoints } from '../../../raft/runtime/fault-point.ts';
-import { parseFaultTerms } from './fault-terms.ts';
-import type { FaultTerm } from './fault-terms.ts';
+import { parseFaultTerms, type FaultTerm } from './fault-terms.ts';
 
 /** The fault points (like etcd's gofail failpoints) in the store's database. Raft has its own list. */
 export const storeFaultPoints = [

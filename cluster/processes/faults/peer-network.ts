@@ -1,6 +1,5 @@
 import type { Layout } from '../../state/layout/layout.ts';
-import { LinkProxy } from './link-proxy.ts';
-import type { LinkMode } from './link-proxy.ts';
+import { LinkProxy, type LinkMode } from './link-proxy.ts';
 
 interface Link {
   readonly from: string;

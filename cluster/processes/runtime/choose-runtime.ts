@@ -8,12 +8,10 @@ import { familiesOf } from '../../state/config/network-ranges.ts';
 import type { Layout, NodePlace } from '../../state/layout/layout.ts';
 import { machineAddresses } from '../../state/layout/machine-addresses.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
-import { autoRuntimeOf } from '../../state/layout/state.ts';
-import type { AutoRuntime } from '../../state/layout/state.ts';
+import { autoRuntimeOf, type AutoRuntime } from '../../state/layout/state.ts';
 import { networkNote } from './network-note.ts';
 import { nodeFolderFaults } from './node-folders.ts';
-import { probeOci } from './probe-oci.ts';
-import type { OciProbe } from './probe-oci.ts';
+import { probeOci, type OciProbe } from './probe-oci.ts';
 import { runtimeProblem } from './probe-runtime.ts';
 
 export const containerdSocket = '/run/containerd/containerd.sock';

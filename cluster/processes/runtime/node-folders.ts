@@ -1,7 +1,6 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { nearestExisting } from '../../../base/files/nearest-existing.ts';
-import { fault } from '../../../base/system/finding.ts';
-import type { Finding } from '../../../base/system/finding.ts';
+import { fault, type Finding } from '../../../base/system/finding.ts';
 import { hasProc } from '../../../base/system/process-table.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { imagesFolderFault } from '../../../node/images/images-folder.ts';

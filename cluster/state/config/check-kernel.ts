@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { hasProc } from '../../../base/system/process-table.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { familiesOf } from './network-ranges.ts';
-import type { NetworkRanges } from './network-ranges.ts';
+import { familiesOf, type NetworkRanges } from './network-ranges.ts';
 
 /**
  * Refuses IPv6 ranges if the kernel has no IPv6. They are accepted if a sysctl merely disables IPv6, as in many

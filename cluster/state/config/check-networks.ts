@@ -2,8 +2,7 @@ import { ServiceRanges } from '../../../apiserver/registry/service-addresses/ser
 import { familyItems } from '../../../base/net/ip-block.ts';
 import { messageOf, UserError } from '../../../base/user-error.ts';
 import { PodAddresses } from '../../../node/cri/pod-addresses.ts';
-import { blocksOf, familiesOf, nodeBits, nodeProcessesMax } from './network-ranges.ts';
-import type { NetworkRanges } from './network-ranges.ts';
+import { blocksOf, familiesOf, nodeBits, nodeProcessesMax, type NetworkRanges } from './network-ranges.ts';
 
 const overlap = (a: string, b: string): boolean =>
   blocksOf(a).some((block) => blocksOf(b).some((other) => block.overlaps(other)));

@@ -6,16 +6,13 @@ import { mebibyte, readText } from '../../../base/files/read-text.ts';
 import { withFirstErrors } from '../../../base/text/yaml-errors.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { withFlagPaths } from './component-flags.ts';
-import { valuesOf } from './config-values.ts';
-import type { KeyValues } from './config-values.ts';
-import { configSchema } from './config-schema.ts';
-import type { ClusterConfig } from './config-schema.ts';
+import { valuesOf, type KeyValues } from './config-values.ts';
+import { configSchema, type ClusterConfig } from './config-schema.ts';
 import { closest, didYouMean } from '../../../base/text/suggest.ts';
 import { homePath } from './home-path.ts';
 import { completeNetwork } from './network-ranges.ts';
 import { adviceForOtherTool } from './other-tools.ts';
-import { isStringOrStrings } from './rule.ts';
-import type { Outcome, Rule, TreeRule, Written, WrittenMap } from './rule.ts';
+import { isStringOrStrings, type Outcome, type Rule, type TreeRule, type Written, type WrittenMap } from './rule.ts';
 
 type AnyRule = Rule<unknown> | TreeRule<unknown>;
 interface SchemaLevel {

@@ -1,6 +1,5 @@
 import { homePath } from './home-path.ts';
-import { isStringOrStrings, isWrittenMap } from './rule.ts';
-import type { TreeRule } from './rule.ts';
+import { isStringOrStrings, isWrittenMap, type TreeRule } from './rule.ts';
 
 /** Flag values by name, without the leading `--`. If a value is a list, the flag is passed once per item. */
 export type FlagMap = Readonly<Record<string, string | readonly string[]>>;

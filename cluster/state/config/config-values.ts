@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { configSchema } from './config-schema.ts';
-import type { ClusterConfig } from './config-schema.ts';
+import { configSchema, type ClusterConfig } from './config-schema.ts';
 
 /** Configuration values, keyed by dotted paths such as `nodes.count`. */
 export type KeyValues = Readonly<Record<string, unknown>>;

@@ -1,5 +1,4 @@
-import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
-import type { IpFamily } from '../../../base/net/ip-block.ts';
+import { familyItems, IpBlock, type IpFamily } from '../../../base/net/ip-block.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
 /** The prefix length of each node's pod CIDR. */

@@ -1,8 +1,7 @@
 import { isLabelValue, isQualifiedName } from '../../../api/meta/names.ts';
 import type { Taint } from '../../../api/types/core-v1.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
-import { isStringOrStrings, isWrittenMap } from './rule.ts';
-import type { TreeRule, Written } from './rule.ts';
+import { isStringOrStrings, isWrittenMap, type TreeRule, type Written } from './rule.ts';
 
 export interface NodeMarks {
   readonly labels: Readonly<Record<string, string>>;

@@ -1,5 +1,4 @@
-import { isWrittenMap } from './rule.ts';
-import type { Written, WrittenMap } from './rule.ts';
+import { isWrittenMap, type Written, type WrittenMap } from './rule.ts';
 
 const listOf = (value: Written | undefined): readonly Written[] => (Array.isArray(value) ? value : []);
 

@@ -2,8 +2,7 @@ import t from 'tap';
 import { checkNetworks } from './check-networks.ts';
 import { parseClusterConfig } from './cluster-config.ts';
 import type { ClusterConfig } from './config-schema.ts';
-import { withChoices } from './with-choices.ts';
-import type { Choices } from './with-choices.ts';
+import { withChoices, type Choices } from './with-choices.ts';
 
 const networkOf = (source: string, choices: Choices): ClusterConfig['network'] =>
   withChoices(parseClusterConfig(source, 'c'), choices, 'flags', true).network;

@@ -1,7 +1,6 @@
 import { flagOf } from '../../../base/text/flag-of.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { configSchema } from './config-schema.ts';
-import type { ClusterConfig } from './config-schema.ts';
+import { configSchema, type ClusterConfig } from './config-schema.ts';
 import { widenPodCidrFor, withRanges } from './network-ranges.ts';
 import type { Rule } from './rule.ts';
 

@@ -1,7 +1,6 @@
 import { flagOf } from '../../../base/text/flag-of.ts';
 import type { Description } from './cluster-config.ts';
-import { changedKeys, valueAt, valuesOf, withValues } from './config-values.ts';
-import type { KeyValues } from './config-values.ts';
+import { changedKeys, valueAt, valuesOf, withValues, type KeyValues } from './config-values.ts';
 import type { ClusterConfig } from './config-schema.ts';
 import type { Choices } from './with-choices.ts';
 import { shownUrl } from '../../../base/http/shown-url.ts';

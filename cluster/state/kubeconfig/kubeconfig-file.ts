@@ -2,8 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import { KubeconfigMergeError, lacksContext, renewEntry, useContext } from './merge-entries.ts';
-import type { KubeconfigEntry } from './merge-entries.ts';
+import { KubeconfigMergeError, lacksContext, renewEntry, useContext, type KubeconfigEntry } from './merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from '../pki/pem-files.ts';
 

@@ -12,8 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { layoutOf } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
+import { layoutOf, type Layout } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { changeKubeconfig, kubeconfigPaths, placeToWrite } from './kubeconfig-place.ts';

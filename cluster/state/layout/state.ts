@@ -16,8 +16,7 @@ import {
 import type { Machines } from '../config/machine-table.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
-import { layoutOf, placesOf, podCidrOf } from './layout.ts';
-import type { Layout } from './layout.ts';
+import { layoutOf, placesOf, podCidrOf, type Layout } from './layout.ts';
 
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
 const formatVersion = 1;

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
-import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
-import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
+import { tlsFromFiles, type TlsPaths } from '../../../wire/grpc/tls-files.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { CaName } from './authorities.ts';
 import type { KeyPair } from './certificate.ts';

@@ -4,12 +4,10 @@ import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts'
 import { messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
 import { isNodePort, ownerAtLocalhost } from '../../../node/ports/plan-balancer-ports.ts';
-import { portId } from '../../../node/ports/plan-host-ports.ts';
-import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
+import { portId, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { LoadBalancers, ProviderContext } from '../provider.ts';
 import { balancerAddress, isForeign } from './addresses.ts';
-import { balancerStatus, nextPorts } from './open-ports.ts';
-import type { OpenPort } from './open-ports.ts';
+import { balancerStatus, nextPorts, type OpenPort } from './open-ports.ts';
 
 /** A client of the balancer process, which opens ports on this machine and forwards them to the nodes. */
 export interface PortOpener {

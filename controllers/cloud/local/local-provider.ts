@@ -1,7 +1,6 @@
 import type { CloudProvider, Instances } from '../provider.ts';
 import { nodeAddress } from './addresses.ts';
-import { LocalBalancers } from './local-balancers.ts';
-import type { LocalBalancersOptions } from './local-balancers.ts';
+import { LocalBalancers, type LocalBalancersOptions } from './local-balancers.ts';
 
 /** Each node is a process on this machine. A stopped node may start again, so its Node object is never deleted. */
 const localInstances = ({ apiPort, clusterName }: LocalBalancersOptions): Instances => ({

@@ -1,7 +1,6 @@
 import type { LoadBalancerStatus, PortStatus, Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { movedPortOf, movedPortReason } from '../../../api/extensions/moved-port.ts';
-import { portId } from '../../../node/ports/plan-host-ports.ts';
-import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
+import { portId, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 
 /** A port of a LoadBalancer Service, and the host port on which the balancer listens for it. */
 export interface OpenPort {

@@ -3,10 +3,8 @@ import type { LoadBalancerStatus, Node, Service } from '../../../api/types/core-
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder, EventType } from '../../../client/events.ts';
 import { nodes, services } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
-import { splitKey } from '../../manager/controller-context.ts';
-import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
+import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
+import { splitKey, type Controller, type ControllerContext } from '../../manager/controller-context.ts';
 import { reconciler } from '../../manager/reconciler.ts';
 import { changed, watch } from '../../manager/watch.ts';
 import type { LoadBalancers } from '../provider.ts';

@@ -21,14 +21,12 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { KubeClient, Lister } from '../../../client/types.ts';
+import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
-import { attachEvents, volumeOf } from './attach-events.ts';
-import type { WantedAttachment } from './attach-events.ts';
+import { attachEvents, volumeOf, type WantedAttachment } from './attach-events.ts';
 
 export interface AttachmentInput {
   readonly pods: readonly Pod[];

@@ -1,12 +1,10 @@
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';
 import type { ObjectReference } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { ifFound, isAlreadyExists, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { apiVersionOf, cronJobs, jobs } from '../../../client/resources.ts';
-import { controllerOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { controllerOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { isJobFinished } from '../job/view.ts';
@@ -14,8 +12,7 @@ import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { keyBeforeNumber, watch } from '../watch.ts';
 import { WrittenVersions } from '../written-versions.ts';
-import { observedStatus, planStart, scheduledJob, surplusHistory } from './plan.ts';
-import type { Note } from './plan.ts';
+import { observedStatus, planStart, scheduledJob, surplusHistory, type Note } from './plan.ts';
 
 /** Creates a Job whenever a CronJob's schedule is due. */
 export function cronJobController(context: ControllerContext): Controller {

@@ -1,6 +1,5 @@
 import { nextTimeMs } from '../../../api/cron/next-time.ts';
-import { parseCronSchedule } from '../../../api/cron/schedule.ts';
-import type { CronSchedule } from '../../../api/cron/schedule.ts';
+import { parseCronSchedule, type CronSchedule } from '../../../api/cron/schedule.ts';
 import { isTimeZone, zonedRfc3339 } from '../../../api/cron/time-zone.ts';
 import { clone } from '../../../api/meta/clone.ts';
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';

@@ -1,16 +1,13 @@
-import { matcherOfSelector } from '../../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { matcherOfSelector, type LabelMatcher } from '../../../api/meta/labels.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { elapsedMs } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { elapsedMs, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { daemonSets, nodes } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
@@ -21,8 +18,7 @@ import { sameStatus } from '../same-status.ts';
 import { changed, watch } from '../watch.ts';
 import { WrittenVersions } from '../written-versions.ts';
 import { daemonPod, nodeOf } from './daemon-pod.ts';
-import { daemonSetStatus, planDaemons } from './plan.ts';
-import type { DaemonPlan, DaemonView } from './plan.ts';
+import { daemonSetStatus, planDaemons, type DaemonPlan, type DaemonView } from './plan.ts';
 
 const podsPerSyncMax = 250;
 /** The first delay before a failed daemon pod is replaced. It doubles with each failure on the same node. */

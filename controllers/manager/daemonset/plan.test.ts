@@ -2,8 +2,7 @@ import t from 'tap';
 import type { DaemonSet, DaemonSetSpec } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, Taint } from '../../../api/types/core-v1.ts';
 import { daemonPod, nodeOf } from './daemon-pod.ts';
-import { daemonSetStatus, planDaemons } from './plan.ts';
-import type { DaemonView } from './plan.ts';
+import { daemonSetStatus, planDaemons, type DaemonView } from './plan.ts';
 
 const nowMs = Date.parse('2026-01-02T00:00:00Z');
 const taint = (key: string, effect: string): Taint => ({ key, effect });

@@ -3,8 +3,7 @@ import { isReady } from '../../../api/meta/conditions.ts';
 import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, Taint } from '../../../api/types/core-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { daemonPod, nodeOf, suitability } from './daemon-pod.ts';
 import { planDaemons } from './plan.ts';
 

@@ -1,9 +1,7 @@
 import t from 'tap';
 import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
-import { fenceposts, resolveIntOrPercent } from './fenceposts.ts';
-import type { IntOrPercent } from './fenceposts.ts';
-import { isScalingEvent, planCleanup, planNewSet, planOldSets, planScale } from './plan.ts';
-import type { Resize } from './plan.ts';
+import { fenceposts, resolveIntOrPercent, type IntOrPercent } from './fenceposts.ts';
+import { isScalingEvent, planCleanup, planNewSet, planOldSets, planScale, type Resize } from './plan.ts';
 import { maxRevision, newReplicaSet, newSetAnnotations } from './revisions.ts';
 import { rolloutStatus } from './status.ts';
 import { sameTemplate, templateHash } from './template-hash.ts';

@@ -1,10 +1,8 @@
 import t from 'tap';
 import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { fenceposts, isRollingUpdate, replicasOf, wantedReplicas } from './fenceposts.ts';
-import { isScalingEvent, newSetReplicas, planNewSet, planOldSets, planScale } from './plan.ts';
-import type { Resize } from './plan.ts';
+import { isScalingEvent, newSetReplicas, planNewSet, planOldSets, planScale, type Resize } from './plan.ts';
 import { sizeAnnotations } from './revisions.ts';
 
 /** A ReplicaSet object, whose status may be stale, and its actual numbers of serving and broken pods. */

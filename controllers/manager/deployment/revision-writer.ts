@@ -3,12 +3,10 @@ import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { ifFound, isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments } from '../../../client/resources.ts';
-import { controllerOf } from '../../../client/types.ts';
-import type { ResourceClient } from '../../../client/types.ts';
+import { controllerOf, type ResourceClient } from '../../../client/types.ts';
 import type { WrittenVersions } from '../written-versions.ts';
 import { replicasOf } from './fenceposts.ts';
-import { newSetReplicas, planCleanup } from './plan.ts';
-import type { Resize } from './plan.ts';
+import { newSetReplicas, planCleanup, type Resize } from './plan.ts';
 import {
   maxRevision,
   newReplicaSet,
@@ -17,8 +15,7 @@ import {
   revisionOf,
   sizeAnnotations,
 } from './revisions.ts';
-import { conditionOf, hasProgressDeadline, reasons, setCondition } from './status.ts';
-import type { Now } from './status.ts';
+import { conditionOf, hasProgressDeadline, reasons, setCondition, type Now } from './status.ts';
 import { sameTemplate } from './template-hash.ts';
 
 interface Current {

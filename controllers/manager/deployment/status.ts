@@ -1,6 +1,5 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
-import { asStored } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
 import { fenceposts, replicasOf, sum, wantedReplicas } from './fenceposts.ts';
 
 /** MaxInt32 means no deadline. */

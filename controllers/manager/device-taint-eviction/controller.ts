@@ -2,22 +2,18 @@ import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimsOfPod } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deviceTaintRules, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Informer, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Informer, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { disruptPod } from '../disruption.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
-import { evictionOf } from './plan.ts';
-import type { DeviceView, Eviction } from './plan.ts';
+import { evictionOf, type DeviceView, type Eviction } from './plan.ts';
 import { ruleStatus } from './rule-status.ts';
 
 /** the shortest time between two writes of a rule's status */

@@ -8,8 +8,7 @@ import type {
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
 import { evictionOf } from './plan.ts';
-import { ruleStatus } from './rule-status.ts';
-import type { RuleView } from './rule-status.ts';
+import { ruleStatus, type RuleView } from './rule-status.ts';
 
 const addedMs = Date.parse('2026-01-01T00:00:00Z');
 const taint = (effect = 'NoExecute'): DeviceTaint => ({ key: 'broken', effect, timeAdded: '2026-01-01T00:00:00Z' });

@@ -10,8 +10,7 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
-import { asStored } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
 
 export interface DeviceView {
   readonly claimNamed: (namespace: string | undefined, name: string) => ResourceClaim | undefined;

@@ -2,8 +2,7 @@ import type { Condition } from '../../../api/types/meta-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
-import { devicesOf, evictionOf, selects } from './plan.ts';
-import type { DeviceView } from './plan.ts';
+import { devicesOf, evictionOf, selects, type DeviceView } from './plan.ts';
 
 const conditionType = 'EvictionInProgress';
 

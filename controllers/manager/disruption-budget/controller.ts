@@ -1,14 +1,12 @@
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { podDisruptionBudgets, pods } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -17,8 +15,7 @@ import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { watch } from '../watch.ts';
 import { OwnerScales } from './owner-scales.ts';
-import { failedStatus, needsScales, planBudget } from './plan.ts';
-import type { BudgetView } from './plan.ts';
+import { failedStatus, needsScales, planBudget, type BudgetView } from './plan.ts';
 import { staleConditionController } from './stale-conditions.ts';
 
 export const disruptionController = (context: ControllerContext): Controller =>

@@ -1,8 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudgetSpec, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
-import { failedStatus, planBudget } from './plan.ts';
-import type { BudgetView } from './plan.ts';
+import { failedStatus, planBudget, type BudgetView } from './plan.ts';
 
 const now = '2026-01-02T00:00:00Z';
 /** A pod is ready unless its name ends in `x`. The suffix `d` means terminating, and `u` means without a controller. */

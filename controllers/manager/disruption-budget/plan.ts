@@ -1,8 +1,7 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
-import { asStored } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
 import { controllerOf } from '../../../client/types.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import type { OwnerScale } from './owner-scales.ts';

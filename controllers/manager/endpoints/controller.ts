@@ -1,8 +1,7 @@
 import { isNamespaceTerminating } from '../../../client/api-errors.ts';
 import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf, type KubeObject } from '../../../client/types.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 import { podsOf, podsOfServices } from '../service-index.ts';

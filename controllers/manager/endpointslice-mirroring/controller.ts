@@ -1,7 +1,6 @@
 import { endpoints, services } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { ManagedSlices } from '../managed-slices.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';

@@ -8,15 +8,12 @@ import type { KubeObject, ResourceClient, ResourceRef } from '../../../client/ty
 import type { Requeue } from '../../../client/work-queue.ts';
 import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { keyReconciler } from '../key-reconciler.ts';
-import type { Reconciler } from '../key-reconciler.ts';
-import { periodicController } from '../periodic.ts';
-import type { PeriodicController } from '../periodic.ts';
+import { keyReconciler, type Reconciler } from '../key-reconciler.ts';
+import { periodicController, type PeriodicController } from '../periodic.ts';
 import { OwnerGraph, foregroundFinalizer, orphanFinalizer } from './graph.ts';
 import type { Effects, GraphNode, Misplaced } from './graph.ts';
 import { Monitors } from './monitors.ts';
-import { ownerState, planItem } from './plan.ts';
-import type { ClassifiedOwner } from './plan.ts';
+import { ownerState, planItem, type ClassifiedOwner } from './plan.ts';
 
 const workers = 10;
 /**

@@ -1,10 +1,8 @@
 import t from 'tap';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { configMaps } from '../../../client/resources.ts';
-import { OwnerGraph } from './graph.ts';
-import type { Effects } from './graph.ts';
-import { ownerState, planItem } from './plan.ts';
-import type { OwnerState } from './plan.ts';
+import { OwnerGraph, type Effects } from './graph.ts';
+import { ownerState, planItem, type OwnerState } from './plan.ts';
 
 const owner = (uid: string, blockOwnerDeletion = false) => ({
   apiVersion: 'v1',

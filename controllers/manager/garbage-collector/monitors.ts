@@ -1,7 +1,6 @@
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import { discoverResources, resourceId } from '../../../client/discovery.ts';
-import type { DiscoveredResource } from '../../../client/discovery.ts';
+import { discoverResources, resourceId, type DiscoveredResource } from '../../../client/discovery.ts';
 import { ResourceInformer } from '../../../client/informer.ts';
 import { apiVersionOf } from '../../../client/resources.ts';
 import type { Informer, InformerHandlers, KubeClient, KubeObject, ResourceRef } from '../../../client/types.ts';

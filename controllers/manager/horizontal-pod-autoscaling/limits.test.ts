@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { HPAScalingPolicy, HPAScalingRules } from '../../../api/types/autoscaling-v2.ts';
-import { newHistory, withChange, withRecommendation } from './history.ts';
-import type { History } from './history.ts';
+import { newHistory, withChange, withRecommendation, type History } from './history.ts';
 import { limited } from './limits.ts';
 
 const empty: History = { recommendations: [], changes: [] };

@@ -1,8 +1,7 @@
 import t from 'tap';
 import type { MetricSpec } from '../../../api/types/autoscaling-v2.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { ApiError } from '../../../client/types.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import { ApiError, type KubeClient } from '../../../client/types.ts';
 import { wrongTypeFaults } from '../../../testing/wrong-types.ts';
 import { MetricsClient } from './metrics-client.ts';
 import { readScale } from './scale-client.ts';

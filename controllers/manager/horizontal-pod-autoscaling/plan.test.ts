@@ -2,10 +2,8 @@ import t from 'tap';
 import type { MetricSpec } from '../../../api/types/autoscaling-v2.ts';
 import type { FetchedMetric } from './fetched-metric.ts';
 import { newHistory } from './history.ts';
-import { afterRescale, needsMetrics, planAutoscaler } from './plan.ts';
-import type { Plan } from './plan.ts';
-import { cpuShare, viewOf } from './testing/target.ts';
-import type { PodState, Situation } from './testing/target.ts';
+import { afterRescale, needsMetrics, planAutoscaler, type Plan } from './plan.ts';
+import { cpuShare, viewOf, type PodState, type Situation } from './testing/target.ts';
 
 const times = (count: number, pod: PodState): PodState[] => Array.from({ length: count }, () => pod);
 const replicasOf = (situation: Situation): number => {

@@ -13,12 +13,9 @@ import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import type { EventType } from '../../../client/events.ts';
 import { withCondition } from './conditions.ts';
 import type { FetchedMetrics } from './fetched-metric.ts';
-import { withChange, withRecommendation } from './history.ts';
-import type { History } from './history.ts';
-import { limited } from './limits.ts';
-import type { Reason } from './limits.ts';
-import { metricOutcome } from './metric-outcome.ts';
-import type { MetricFailure, MetricProposal } from './metric-outcome.ts';
+import { withChange, withRecommendation, type History } from './history.ts';
+import { limited, type Reason } from './limits.ts';
+import { metricOutcome, type MetricFailure, type MetricProposal } from './metric-outcome.ts';
 import type { PodsView, Tolerances } from './proposals.ts';
 import type { AutoscalerSettings } from './settings.ts';
 

@@ -1,8 +1,7 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import { parseTime } from '../../../api/meta/time.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { asStored } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
 
 /** A pod's usage, in milli-units. */
 export interface Sample {

@@ -1,8 +1,7 @@
 /** Computes the desired number of replicas for one metric. Amounts are thousandths of the metric's unit. */
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { groupPods } from './pod-groups.ts';
-import type { ReadinessSettings, Samples } from './pod-groups.ts';
+import { groupPods, type ReadinessSettings, type Samples } from './pod-groups.ts';
 import { requestOf } from './pod-requests.ts';
 
 /** How far the ratio of usage to target may be from 1 before the number of replicas changes. */

@@ -1,5 +1,4 @@
-import { parseLabelSelector } from '../../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { parseLabelSelector, type LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { SelectorProblem } from './plan.ts';

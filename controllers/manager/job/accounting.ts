@@ -1,10 +1,8 @@
 import type { JobCondition, JobStatus, UncountedTerminatedPods } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { interimCondition } from './plan.ts';
-import type { PodCounts, Verdict } from './plan.ts';
+import { interimCondition, type PodCounts, type Verdict } from './plan.ts';
 import { isCounted } from './policies.ts';
-import { indexOf, isIndexed, isPodFailed, isSuspended, isTracked } from './view.ts';
-import type { JobView } from './view.ts';
+import { indexOf, isIndexed, isPodFailed, isSuspended, isTracked, type JobView } from './view.ts';
 
 /**
  * Counts each ended pod exactly once, even if the controller dies between two steps:

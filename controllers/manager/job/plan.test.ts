@@ -2,14 +2,11 @@ import t from 'tap';
 import type { Job, JobSpec, JobStatus, PodFailurePolicyRule } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { accountFor, countReleased, finishedStatus, suspensionOf } from './accounting.ts';
-import { backoffRemainingMs, nextBackoff, noBackoff } from './backoff.ts';
-import type { Backoff } from './backoff.ts';
+import { backoffRemainingMs, nextBackoff, noBackoff, type Backoff } from './backoff.ts';
 import { IndexSet } from './index-set.ts';
 import { jobPod } from './job-pod.ts';
-import { countsOf, isComplete, planPods, verdictOf } from './plan.ts';
-import type { PodsPlan } from './plan.ts';
-import { failureCountAnnotation, indexAnnotation, observeJob, trackingFinalizer } from './view.ts';
-import type { JobView } from './view.ts';
+import { countsOf, isComplete, planPods, verdictOf, type PodsPlan } from './plan.ts';
+import { failureCountAnnotation, indexAnnotation, observeJob, trackingFinalizer, type JobView } from './view.ts';
 
 const nowMs = Date.parse('2026-01-02T00:00:00Z');
 const now = '2026-01-02T00:00:00Z';

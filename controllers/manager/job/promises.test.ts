@@ -2,14 +2,11 @@ import t from 'tap';
 import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Job, JobSpec, JobStatus } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { accountFor, countReleased, finishedStatus } from './accounting.ts';
-import { noBackoff } from './backoff.ts';
-import type { Backoff } from './backoff.ts';
+import { noBackoff, type Backoff } from './backoff.ts';
 import { jobPod } from './job-pod.ts';
-import { countsOf, isComplete, planPods, verdictOf } from './plan.ts';
-import type { Verdict } from './plan.ts';
+import { countsOf, isComplete, planPods, verdictOf, type Verdict } from './plan.ts';
 import { indexOf, isJobFinished, isTracked, observeJob, trackingFinalizer, waitsForFailure } from './view.ts';
 
 const completed: Verdict = { outcome: 'Complete', reason: 'CompletionsReached', message: '' };

@@ -2,8 +2,7 @@ import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Job, JobCondition } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
-import { finishedMs, nextBackoff } from './backoff.ts';
-import type { Backoff } from './backoff.ts';
+import { finishedMs, nextBackoff, type Backoff } from './backoff.ts';
 import { IndexSet } from './index-set.ts';
 import { isCounted, judgeFailure } from './policies.ts';
 

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { sleep, systemClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { configMaps, namespaces, services } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';

@@ -1,10 +1,8 @@
 import type { Namespace } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { ifFound, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { replaceLists, retryOnConflict } from '../../../client/conflicts.ts';
-import { discoverResources } from '../../../client/discovery.ts';
-import type { DiscoveredResource } from '../../../client/discovery.ts';
+import { discoverResources, type DiscoveredResource } from '../../../client/discovery.ts';
 import { namespaces, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient, KubeObject } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';

@@ -1,10 +1,9 @@
 import type { Node } from '../../../api/types/core-v1.ts';
 import { nodes } from '../../../client/resources.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import type { Controller, ControllerContext, NodeRanges } from '../controller-context.ts';
 import { idleController } from '../idle-controller.ts';
 import { reconciler } from '../reconciler.ts';
 import { RangePool } from './range-pool.ts';
-import type { NodeRanges } from '../controller-context.ts';
 
 /** Finds pod CIDRs for a node that has none; undefined if none are available at the moment. */
 export type ChooseRanges = (node: Node) => Promise<readonly string[] | undefined>;

@@ -5,8 +5,7 @@ import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { replaceLists } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { leases, nodes } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { periodicController } from '../periodic.ts';
@@ -14,8 +13,7 @@ import { reconciler } from '../reconciler.ts';
 import { healthAfterHeartbeat, isEvicting, planTaints, readyStatus, heartbeatOf, silentConditions } from './plan.ts';
 import type { Health } from './plan.ts';
 import { unreadyPodsController } from './unready-pods.ts';
-import { planEvictions } from './zones.ts';
-import type { ZoneBudget } from './zones.ts';
+import { planEvictions, type ZoneBudget } from './zones.ts';
 
 /** Marks nodes without heartbeats as Unknown and their pods as unready, and taints unhealthy nodes. */
 export function nodeLifecycleController(context: ControllerContext): Controller {

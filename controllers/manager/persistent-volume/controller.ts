@@ -4,14 +4,11 @@ import { defaultStorageClassOf } from '../../../api/volumes/default-storage-clas
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { ifFound, isNotFound } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { KubeClient, KubeObject, Lister, ResourceRef } from '../../../client/types.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { keyOf, type KubeClient, type KubeObject, type Lister, type ResourceRef } from '../../../client/types.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
-import { planClaim, planVolume } from './plan.ts';
-import type { Binding, StorageView } from './plan.ts';
+import { planClaim, planVolume, type Binding, type StorageView } from './plan.ts';
 
 type Stored = KubeObject & { spec?: unknown; status?: unknown };
 

@@ -9,8 +9,7 @@ import {
   selectedNode,
   storageProvisioner,
 } from '../../../api/volumes/binding.ts';
-import { planClaim, planVolume } from './plan.ts';
-import type { StorageView } from './plan.ts';
+import { planClaim, planVolume, type StorageView } from './plan.ts';
 
 interface Shape {
   annotations?: Record<string, string>;

@@ -4,8 +4,7 @@ import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { disruptPod } from '../disruption.ts';
-import type { Disruption } from '../disruption.ts';
+import { disruptPod, type Disruption } from '../disruption.ts';
 import { periodicController } from '../periodic.ts';
 import { planPodGc } from './plan.ts';
 

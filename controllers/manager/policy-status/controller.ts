@@ -8,10 +8,8 @@ import type { KubeClient } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { matchedResources } from './matched-resources.ts';
-import { schemaOfKind } from './schemas.ts';
-import type { OpenApiDocument } from './schemas.ts';
-import { typeWarnings } from './type-check.ts';
-import type { MatchedKind } from './type-check.ts';
+import { schemaOfKind, type OpenApiDocument } from './schemas.ts';
+import { typeWarnings, type MatchedKind } from './type-check.ts';
 
 /** Reads the discovery and OpenAPI documents of group versions, each only once. */
 class ServedTypes {

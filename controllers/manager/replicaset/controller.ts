@@ -1,14 +1,12 @@
 import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { ReplicaSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { overwriteStatus, retryOnConflict } from '../../../client/conflicts.ts';
 import { pods } from '../../../client/resources.ts';
-import { controllerOf, keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { controllerOf, keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
@@ -16,10 +14,8 @@ import { podFromTemplate } from '../pod-from-template.ts';
 import { untilAvailableMs } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
-import { planReplicas, replicaSetStatus } from './plan.ts';
-import type { ReplicaPlan, SyncFailure } from './plan.ts';
-import { replicaSetKind, replicationControllerKind } from './replica-kinds.ts';
-import type { ReplicaKind, ReplicaOwner } from './replica-kinds.ts';
+import { planReplicas, replicaSetStatus, type ReplicaPlan, type SyncFailure } from './plan.ts';
+import { replicaSetKind, replicationControllerKind, type ReplicaKind, type ReplicaOwner } from './replica-kinds.ts';
 
 interface Outcome {
   readonly deleted?: readonly Pod[];

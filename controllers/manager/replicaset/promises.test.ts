@@ -1,8 +1,7 @@
 import t from 'tap';
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { planReplicas } from './plan.ts';
 
 function podOf(random: Random, i: number): Pod {

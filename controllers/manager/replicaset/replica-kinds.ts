@@ -1,7 +1,6 @@
 import type { ReplicaSet } from '../../../api/types/apps-v1.ts';
 import type { ReplicationController } from '../../../api/types/core-v1.ts';
-import { matcherOfSelector, matcherOfSet } from '../../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { matcherOfSelector, matcherOfSet, type LabelMatcher } from '../../../api/meta/labels.ts';
 import { replicaSets, replicationControllers } from '../../../client/resources.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 

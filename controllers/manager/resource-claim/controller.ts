@@ -14,11 +14,9 @@ import type {
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Informer, KubeObject, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Informer, type KubeObject, type ResourceClient } from '../../../client/types.ts';
 import { deleteByUid } from '../delete-by-uid.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { watch } from '../watch.ts';
 import { claimFromTemplate, entryAnnotation, isLeftOver, isPod, isPodOver, planClaim } from './plan.ts';

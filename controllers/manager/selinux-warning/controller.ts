@@ -4,14 +4,11 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../..
 import type { CSIDriver } from '../../../api/types/storage-v1.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { csiDrivers, persistentVolumeClaims, persistentVolumes, pods } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister } from '../../../client/types.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { keyOf, type Lister } from '../../../client/types.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { changed, watch } from '../watch.ts';
-import { conflictsOf, labelledVolume, labelsOf, useOf } from './plan.ts';
-import type { VolumeUse } from './plan.ts';
+import { conflictsOf, labelledVolume, labelsOf, useOf, type VolumeUse } from './plan.ts';
 
 /**
  * Warns about pods that cannot use the same volume on one node, because a mounted volume can have only one SELinux

@@ -7,8 +7,7 @@ import { keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
-import { finalizer, isAllocated, planRange, rangeCanAllocate, rangesOverlap } from './plan.ts';
-import type { RangeStep } from './plan.ts';
+import { finalizer, isAllocated, planRange, rangeCanAllocate, rangesOverlap, type RangeStep } from './plan.ts';
 
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
 

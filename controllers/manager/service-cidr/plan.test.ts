@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { IPAddress, ServiceCIDR } from '../../../api/types/networking-v1.ts';
-import { finalizer, planRange, rangeCanAllocate } from './plan.ts';
-import type { RangeStep } from './plan.ts';
+import { finalizer, planRange, rangeCanAllocate, type RangeStep } from './plan.ts';
 
 const nowMs = Date.parse('2026-01-01T00:01:00Z');
 const ready = { type: 'Ready', reason: '', message: 'Kubernetes Service CIDR is ready', lastTransitionTime: '' };

@@ -7,8 +7,7 @@ import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import { patchOwners } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -27,8 +26,7 @@ import {
   memberClaims,
   memberPod,
 } from './members.ts';
-import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus } from './plan.ts';
-import type { SetView, Step } from './plan.ts';
+import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus, type SetView, type Step } from './plan.ts';
 
 /** Maintains the numbered pods of StatefulSets, each with its own claims. */
 export function statefulSetController(context: ControllerContext): Controller {

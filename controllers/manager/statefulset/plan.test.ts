@@ -2,8 +2,7 @@ import t from 'tap';
 import type { StatefulSet, StatefulSetSpec } from '../../../api/types/apps-v1.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { claimOwners, memberPod } from './members.ts';
-import { planPods, statefulSetStatus } from './plan.ts';
-import type { SetView } from './plan.ts';
+import { planPods, statefulSetStatus, type SetView } from './plan.ts';
 
 const nowMs = Date.parse('2026-01-02T00:00:00Z');
 

@@ -3,8 +3,7 @@ import { isReady } from '../../../api/meta/conditions.ts';
 import { isPodActive } from '../../../api/pods/pod-phase.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { isWanted, ordinalOf, planPods, revisionOf } from './plan.ts';
 
 const serves = (pod: Pod): boolean => isPodActive(pod) && isReady(pod);

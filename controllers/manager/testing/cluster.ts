@@ -4,8 +4,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import * as refs from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import type { KubeObject, ResourceRef } from '../../../client/types.ts';
-import { startControllerManager } from '../controller-manager.ts';
-import type { ControllerManagerOptions } from '../controller-manager.ts';
+import { startControllerManager, type ControllerManagerOptions } from '../controller-manager.ts';
 
 const { namespaces, pods } = refs;
 const served: ResourceRef[] = Object.values(refs).filter((value): value is ResourceRef => typeof value === 'object');

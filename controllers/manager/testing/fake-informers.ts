@@ -1,5 +1,4 @@
-import { InformerFactory } from '../../../client/informer.ts';
-import type { InformerOptions } from '../../../client/informer.ts';
+import { InformerFactory, type InformerOptions } from '../../../client/informer.ts';
 import { ObjectCache } from '../../../client/lister.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { Informer, InformerHandlers, KubeClient, KubeObject, ResourceRef } from '../../../client/types.ts';

@@ -2,8 +2,7 @@ import type { Job } from '../../../api/types/batch-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { jobs } from '../../../client/resources.ts';
-import { splitKey } from '../controller-context.ts';
-import type { Controller, ControllerContext } from '../controller-context.ts';
+import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 
 /** The ms until the Job's TTL ends; undefined if the Job has not finished, or has no TTL. */

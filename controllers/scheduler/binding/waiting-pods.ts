@@ -4,8 +4,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Lister } from '../../../client/types.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import { groupKeyOf, isGroupReady } from '../cache/pod-groups.ts';
-import { changesDecision } from '../scheduling-queue.ts';
-import type { RequeueOptions, SchedulingQueue } from '../scheduling-queue.ts';
+import { changesDecision, type RequeueOptions, type SchedulingQueue } from '../scheduling-queue.ts';
 
 export interface WaitingPodsOptions {
   readonly queue: SchedulingQueue;

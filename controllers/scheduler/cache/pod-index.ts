@@ -1,10 +1,8 @@
 import type { Labels } from '../../../api/meta/labels.ts';
 import type { AffinityTerm } from '../affinity-terms.ts';
-import type { PodInfo } from '../framework.ts';
-import { QueryIndex, queryMatches } from '../pod-query.ts';
-import type { NamespaceLabels, PodQuery, PodTraits } from '../pod-query.ts';
+import type { PodInfo, StatedTerm } from '../framework.ts';
+import { QueryIndex, queryMatches, type NamespaceLabels, type PodQuery, type PodTraits } from '../pod-query.ts';
 import { TopologyCounts } from './topology-counts.ts';
-import type { StatedTerm } from '../framework.ts';
 
 /** The maximum number of queries whose counts are kept up to date; the least recently used are dropped first. */
 const queriesMax = 2_000;

@@ -19,8 +19,7 @@ import { taintToleration } from '../plugins/taint-toleration.ts';
 import { volumeBinding, volumeBindingScore } from '../plugins/volume-binding.ts';
 import { volumeRestrictions } from '../plugins/volume-restrictions.ts';
 import { volumeZone } from '../plugins/volume-zone.ts';
-import { defaultPreemption } from '../profile.ts';
-import type { PreemptionBounds } from '../profile.ts';
+import { defaultPreemption, type PreemptionBounds } from '../profile.ts';
 import type { Section } from './section.ts';
 
 /** A plugin after its arguments from `pluginConfig` have been applied. */

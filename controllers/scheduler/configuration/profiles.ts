@@ -1,8 +1,6 @@
 import type { FilterPlugin, ScorePlugin } from '../framework.ts';
-import { defaultProfile } from '../profile.ts';
-import type { Profile } from '../profile.ts';
-import { knownPlugins } from './plugin-arguments.ts';
-import type { ConfiguredPlugin } from './plugin-arguments.ts';
+import { defaultProfile, type Profile } from '../profile.ts';
+import { knownPlugins, type ConfiguredPlugin } from './plugin-arguments.ts';
 import { Section } from './section.ts';
 
 interface Choice {

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { readSchedulerConfiguration } from './scheduler-configuration.ts';
-import type { SchedulerConfiguration } from './scheduler-configuration.ts';
+import { readSchedulerConfiguration, type SchedulerConfiguration } from './scheduler-configuration.ts';
 
 const read = (fields: string): SchedulerConfiguration =>
   readSchedulerConfiguration(`apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n${fields}`);

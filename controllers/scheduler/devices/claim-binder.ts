@@ -1,20 +1,17 @@
 import { claimFinalizer, isReservedFor } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, ResourceClaim } from '../../../api/types/resource-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
 import { retryOnConflict } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { KubeClient, ResourceClient } from '../../../client/types.ts';
+import { keyOf, type KubeClient, type ResourceClient } from '../../../client/types.ts';
 import type { NodeInfo, PodInfo } from '../framework.ts';
 import type { Reservation, ReservePlugin } from '../reservations.ts';
 import { bindingState } from './binding-conditions.ts';
 import type { ClusterDevices } from './cluster-devices.ts';
-import { unwrittenClaim } from './extended-resources.ts';
-import type { ExtendedNeeds } from './extended-resources.ts';
+import { unwrittenClaim, type ExtendedNeeds } from './extended-resources.ts';
 import { devicesOn, podDevices, unavailableOn } from './pod-devices.ts';
 import { Waiters } from '../../../base/time/waiters.ts';
 

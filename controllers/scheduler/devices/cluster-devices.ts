@@ -8,8 +8,7 @@ import type {
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { controllerOf, keyOf } from '../../../client/types.ts';
-import type { Lister } from '../../../client/types.ts';
+import { controllerOf, keyOf, type Lister } from '../../../client/types.ts';
 import { AllocatedDevices } from './allocated-devices.ts';
 import { DeviceAllocator } from './device-allocator.ts';
 import { withRules } from './device-taints.ts';

@@ -4,10 +4,8 @@ import type { AllocatedDevices } from './allocated-devices.ts';
 import { allocationOf } from './allocation-result.ts';
 import { ConstraintCheck } from './device-constraints.ts';
 import { OfferedDevices } from './device-pools.ts';
-import { alternativesOf, devicesOf, devicesPerClaimMax } from './device-requests.ts';
-import type { DeviceClassLookup } from './device-requests.ts';
-import { DeviceSearch } from './device-search.ts';
-import type { Need } from './device-search.ts';
+import { alternativesOf, devicesOf, devicesPerClaimMax, type DeviceClassLookup } from './device-requests.ts';
+import { DeviceSearch, type Need } from './device-search.ts';
 
 /** Returns a message if a claim needs more devices than it can hold, even with its smallest alternatives. */
 function excessOf(needs: readonly Need[]): string | undefined {

@@ -1,5 +1,4 @@
-import { compareQuantities, isWhole, parseQuantity } from '../../../api/meta/quantity.ts';
-import type { Quantity } from '../../../api/meta/quantity.ts';
+import { compareQuantities, isWhole, parseQuantity, type Quantity } from '../../../api/meta/quantity.ts';
 import { addLists } from '../../../api/meta/quantity-list.ts';
 import type {
   CapacityRequirements,

@@ -2,8 +2,7 @@ import { countersOf, usesOf } from '../../../api/devices/counters.ts';
 import { addQuantities, compareQuantities, subtractQuantities, zeroQuantity } from '../../../api/meta/quantity.ts';
 import type { Quantity } from '../../../api/meta/quantity.ts';
 import type { AllocatedDevices } from './allocated-devices.ts';
-import { deviceIdOf } from './device-pools.ts';
-import type { DevicePool, OfferedDevice } from './device-pools.ts';
+import { deviceIdOf, type DevicePool, type OfferedDevice } from './device-pools.ts';
 
 type Counters = Map<string, Quantity>;
 

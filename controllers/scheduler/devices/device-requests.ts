@@ -1,6 +1,5 @@
 import { memoized } from '../../../base/memoized.ts';
-import { deviceSelector } from '../../../api/cel/device-selector.ts';
-import type { DeviceSelects } from '../../../api/cel/device-selector.ts';
+import { deviceSelector, type DeviceSelects } from '../../../api/cel/device-selector.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type {
   DeviceClass,
@@ -13,8 +12,7 @@ import type {
 import { messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
 import { capacityFor } from './device-capacity.ts';
-import { deviceIdOf, isDeviceAt } from './device-pools.ts';
-import type { DevicePool, OfferedDevice } from './device-pools.ts';
+import { deviceIdOf, isDeviceAt, type DevicePool, type OfferedDevice } from './device-pools.ts';
 
 /** The maximum number of devices per claim. */
 export const devicesPerClaimMax = 32;

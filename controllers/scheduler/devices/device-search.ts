@@ -3,8 +3,7 @@ import { capacityFor } from './device-capacity.ts';
 import type { ConstraintCheck } from './device-constraints.ts';
 import { PoolCounters } from './device-counters.ts';
 import type { OfferedDevice } from './device-pools.ts';
-import { devicesPerClaimMax } from './device-requests.ts';
-import type { RequestAlternative } from './device-requests.ts';
+import { devicesPerClaimMax, type RequestAlternative } from './device-requests.ts';
 import { isTolerated } from './device-taints.ts';
 
 /** A device that a request gets. */

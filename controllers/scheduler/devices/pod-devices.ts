@@ -3,14 +3,12 @@ import { nodeMatchesSelector } from '../../../api/pods/node-selection.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, DeviceClass, ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { keyOf } from '../../../client/types.ts';
-import type { Amounts } from '../../../api/pods/pod-resources.ts';
-import { amountOf } from '../../../api/pods/pod-resources.ts';
+import { amountOf, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { bindingState } from './binding-conditions.ts';
 import type { ClusterDevices } from './cluster-devices.ts';
 import type { DeviceAllocator } from './device-allocator.ts';
-import { extendedClaim, extendedNeeds } from './extended-resources.ts';
-import type { ExtendedNeeds } from './extended-resources.ts';
+import { extendedClaim, extendedNeeds, type ExtendedNeeds } from './extended-resources.ts';
 
 /** Devices that a pod gets on a node. */
 export interface DeviceGrant {

@@ -2,8 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { NodeInfo, PodInfo } from '../framework.ts';
-import { Reservations } from '../reservations.ts';
-import type { ReservePlugin } from '../reservations.ts';
+import { Reservations, type ReservePlugin } from '../reservations.ts';
 
 export interface PlacedPod {
   readonly info: PodInfo;

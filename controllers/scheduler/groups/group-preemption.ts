@@ -3,8 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { PodInfo } from '../framework.ts';
-import { budgetViolations, byImportance, protectedFirst, victimsAmong } from '../victim-order.ts';
-import type { Victim } from '../victim-order.ts';
+import { budgetViolations, byImportance, protectedFirst, victimsAmong, type Victim } from '../victim-order.ts';
 
 export interface PlannedPod {
   readonly info: PodInfo;

@@ -1,14 +1,12 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { retryOnConflict } from '../../../client/conflicts.ts';
 import { podGroups } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import { keyOf, type KubeClient } from '../../../client/types.ts';
 
 const type = 'PodGroupInitiallyScheduled';
 

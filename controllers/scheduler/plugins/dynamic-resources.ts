@@ -1,10 +1,8 @@
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { devicesOn, podDevices, unavailableOn } from '../devices/pod-devices.ts';
-import type { DeviceGrant, PodDevices } from '../devices/pod-devices.ts';
-import { normalizeByMax } from '../framework.ts';
-import type { FilterPlugin, ScorePlugin } from '../framework.ts';
+import { devicesOn, podDevices, unavailableOn, type DeviceGrant, type PodDevices } from '../devices/pod-devices.ts';
+import { normalizeByMax, type FilterPlugin, type ScorePlugin } from '../framework.ts';
 
 interface State extends PodDevices {
   readonly nowMs: number;

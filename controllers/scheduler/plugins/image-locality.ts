@@ -1,6 +1,5 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { scoreMax } from '../framework.ts';
-import type { NodeInfo, ScorePlugin } from '../framework.ts';
+import { scoreMax, type NodeInfo, type ScorePlugin } from '../framework.ts';
 
 const bytesMin = 23 * 1024 * 1024;
 const bytesMaxPerContainer = 1000 * 1024 * 1024;

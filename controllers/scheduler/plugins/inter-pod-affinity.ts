@@ -1,8 +1,7 @@
 import type { AffinityTerm } from '../affinity-terms.ts';
 import { scoreMax } from '../framework.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo, ScorePlugin } from '../framework.ts';
-import { podQuery, queryMatches } from '../pod-query.ts';
-import type { NamespaceLabels, PodQuery } from '../pod-query.ts';
+import { podQuery, queryMatches, type NamespaceLabels, type PodQuery } from '../pod-query.ts';
 import { DomainTally } from './domain-tally.ts';
 
 interface FilterState {

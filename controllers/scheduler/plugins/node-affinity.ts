@@ -1,7 +1,6 @@
 import { nodeMatchesSelector, nodeSelectionOf, nodeSelectorTerm } from '../../../api/pods/node-selection.ts';
 import type { Node, NodeSelector, NodeSelectorTerm, Pod, PreferredSchedulingTerm } from '../../../api/types/core-v1.ts';
-import { normalizeByMax } from '../framework.ts';
-import type { FilterPlugin, ScorePlugin } from '../framework.ts';
+import { normalizeByMax, type FilterPlugin, type ScorePlugin } from '../framework.ts';
 
 type Selects = (node: Node) => boolean;
 type Preferred = readonly { readonly weight: number; readonly selects: Selects }[];

@@ -1,5 +1,4 @@
-import { portsClash } from '../../../api/pods/host-ports.ts';
-import type { HostPort } from '../../../api/pods/host-ports.ts';
+import { portsClash, type HostPort } from '../../../api/pods/host-ports.ts';
 import type { FilterPlugin } from '../framework.ts';
 
 export const nodePorts: FilterPlugin<readonly HostPort[]> = {

@@ -1,6 +1,5 @@
 import type { Amounts } from '../../../api/pods/pod-resources.ts';
-import { scoreMax } from '../framework.ts';
-import type { NodeInfo, ScorePlugin } from '../framework.ts';
+import { scoreMax, type NodeInfo, type ScorePlugin } from '../framework.ts';
 
 const shareOf = (name: string, wanted: Amounts, { allocatable, requested }: NodeInfo): number => {
   const capacity = allocatable[name] ?? 0;

@@ -1,12 +1,10 @@
-import { matcherOfSelector, narrowed, nothing } from '../../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { matcherOfSelector, narrowed, nothing, type LabelMatcher } from '../../../api/meta/labels.ts';
 import { nodeSelectionOf } from '../../../api/pods/node-selection.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod, TopologySpreadConstraint } from '../../../api/types/core-v1.ts';
 import { scoreMax } from '../framework.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo, ScorePlugin } from '../framework.ts';
-import { podQuery, queryMatches } from '../pod-query.ts';
-import type { PodQuery } from '../pod-query.ts';
+import { podQuery, queryMatches, type PodQuery } from '../pod-query.ts';
 import type { TopologyCounts } from '../cache/topology-counts.ts';
 import { SpreadDomains } from './spread-domains.ts';
 

@@ -1,5 +1,4 @@
-import { scoreMax } from '../framework.ts';
-import type { NodeInfo, PodInfo } from '../framework.ts';
+import { scoreMax, type NodeInfo, type PodInfo } from '../framework.ts';
 
 export interface WeightedResource {
   readonly name: string;

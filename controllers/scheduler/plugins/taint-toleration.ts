@@ -1,6 +1,5 @@
 import { tolerates, untoleratedTaint } from '../../../api/pods/tolerations.ts';
-import { normalizeByMax } from '../framework.ts';
-import type { FilterPlugin, PodInfo, ScorePlugin } from '../framework.ts';
+import { normalizeByMax, type FilterPlugin, type PodInfo, type ScorePlugin } from '../framework.ts';
 
 export const taintToleration: FilterPlugin<PodInfo> & ScorePlugin<PodInfo> = {
   name: 'TaintToleration',

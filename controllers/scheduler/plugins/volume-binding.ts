@@ -1,12 +1,9 @@
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { storageClassOf } from '../../../api/volumes/binding.ts';
-import { scoreMax } from '../framework.ts';
-import type { FilterPlugin, ScorePlugin } from '../framework.ts';
-import { decideClaims, podVolumesOf, reachesBoundVolumes, freeCapacityOn } from '../pod-volumes.ts';
-import type { PodVolumes } from '../pod-volumes.ts';
-import { shapeScore } from './resource-scores.ts';
-import type { ShapePoint } from './resource-scores.ts';
+import { scoreMax, type FilterPlugin, type ScorePlugin } from '../framework.ts';
+import { decideClaims, podVolumesOf, reachesBoundVolumes, freeCapacityOn, type PodVolumes } from '../pod-volumes.ts';
+import { shapeScore, type ShapePoint } from './resource-scores.ts';
 
 /** Accepts a node if the pod's bound volumes are accessible there, and each unbound claim can get a volume there. */
 export const volumeBinding: FilterPlugin<PodVolumes> = {

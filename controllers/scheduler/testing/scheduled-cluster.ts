@@ -3,8 +3,7 @@ import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import * as refs from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
-import { startScheduler } from '../scheduler.ts';
-import type { SchedulerOptions } from '../scheduler.ts';
+import { startScheduler, type SchedulerOptions } from '../scheduler.ts';
 
 const { events, leases, namespaces, nodes, pods, replicaSets, services } = refs;
 const others = [

@@ -1,7 +1,6 @@
 import { ObjectCache } from '../../../client/lister.ts';
 import type { KubeObject, Lister, ResourceRef } from '../../../client/types.ts';
-import { clusterListers } from '../cache/cluster-listers.ts';
-import type { ClusterListers } from '../cache/cluster-listers.ts';
+import { clusterListers, type ClusterListers } from '../cache/cluster-listers.ts';
 
 /** Objects of all kinds, for a scheduler without an API server. */
 export class StoredObjects {

@@ -1,7 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { countText } from '../../model/count-text.ts';
-import { draftActionsFor } from '../../model/drafts.ts';
-import type { Draft, DraftAction } from '../../model/drafts.ts';
+import { draftActionsFor, type Draft, type DraftAction } from '../../model/drafts.ts';
 import type { ObjectView } from '../../model/object-view.ts';
 import { kindNamed } from '../kinds.ts';
 import { ask, welcome } from '../live.ts';

@@ -1,5 +1,4 @@
-import type { Evidence, NodeVerdict } from '../../../diagnosis/model/evidence.ts';
-import { withMistake } from '../../../diagnosis/model/evidence.ts';
+import { withMistake, type Evidence, type NodeVerdict } from '../../../diagnosis/model/evidence.ts';
 import type { Problem } from '../../../diagnosis/model/problems.ts';
 import { kindNamed } from '../kinds.ts';
 import { moment, objectHref } from '../route.ts';

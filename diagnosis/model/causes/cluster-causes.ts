@@ -7,12 +7,9 @@ import type {
 import type { APIService } from '../../../api/types/apiregistration-v1.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { bad, note, downgradeToNote } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { firstCause, missingCause, msSince, nameOf, namespaceOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
+import { bad, note, downgradeToNote, type Cause } from './cause.ts';
+import { firstCause, missingCause, msSince, nameOf, namespaceOf, type ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
 const nodeFaults = lookupTable<readonly [what: string, advice: string]>({

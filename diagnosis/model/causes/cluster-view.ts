@@ -2,10 +2,8 @@ import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
-import { groupOf } from '../object.ts';
-import type { AnyObject, ObjectLink } from '../object.ts';
-import { bad, warning } from './cause.ts';
-import type { Cause, EventNote } from './cause.ts';
+import { groupOf, type AnyObject, type ObjectLink } from '../object.ts';
+import { bad, warning, type Cause, type EventNote } from './cause.ts';
 
 export interface WithMetadata {
   readonly metadata?: ObjectMeta;

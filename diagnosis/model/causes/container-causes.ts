@@ -2,10 +2,8 @@ import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
-import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
-import type { Cause, EventNote, Rule } from './cause.ts';
-import { msSince, namespaceOf, rechecked } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { bad, causeByRules, guess, lastEvent, warning, type Cause, type EventNote, type Rule } from './cause.ts';
+import { msSince, namespaceOf, rechecked, type ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
 import { brokenProbeCause, probeCause } from './probe-causes.ts';
 

@@ -1,11 +1,8 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
-import { conditionOf, conditionsOf, groupOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { bad, guess, suspicion, warning } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { msSince, nameOf, namespaceOf, abbreviatedList } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { conditionOf, conditionsOf, groupOf, type AnyObject } from '../object.ts';
+import { bad, guess, suspicion, warning, type Cause } from './cause.ts';
+import { msSince, nameOf, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */

@@ -1,12 +1,9 @@
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { warning } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
+import { warning, type Cause } from './cause.ts';
+import { kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf, type ClusterView } from './cluster-view.ts';
 
 /** Matches the scheduler's message for a pod that was refused only because other pods of its group do not fit. */
 const groupRefusal = /^(pod group is unschedulable|minCount \(\d+\) cannot be satisfied)/;

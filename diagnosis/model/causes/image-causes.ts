@@ -1,9 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
-import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
-import type { Cause, Rule } from './cause.ts';
-import { firstCause, missingCause, namespaceOf, abbreviatedList } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule } from './cause.ts';
+import { firstCause, missingCause, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 
 const loadAdvice = 'In Kuorum, `kuorum image load` adds an image from this machine.';
 

@@ -2,12 +2,9 @@ import { nextTimeMs } from '../../../api/cron/next-time.ts';
 import { parseCronSchedule } from '../../../api/cron/schedule.ts';
 import { isTimeZone } from '../../../api/cron/time-zone.ts';
 import type { CronJob, Job } from '../../../api/types/batch-v1.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { bad, guess, lastEvent, note, suspicion, warning } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { builtInOwner, namespaceOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
+import { bad, guess, lastEvent, note, suspicion, warning, type Cause } from './cause.ts';
+import { builtInOwner, namespaceOf, type ClusterView } from './cluster-view.ts';
 import { refusalCause, templateCause } from './workload-causes.ts';
 
 const suspended = note('is suspended', 'It starts no pods.', 'Set spec.suspend to false.', { field: 'spec.suspend' });

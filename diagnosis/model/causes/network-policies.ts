@@ -1,10 +1,8 @@
 import { everything, matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
-import { suspicion } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { firstCause, listOf, nameOf, namespaceOf, abbreviatedList } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { suspicion, type Cause } from './cause.ts';
+import { firstCause, listOf, nameOf, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 
 export const policyKind = 'networkpolicies.networking.k8s.io';
 

@@ -1,13 +1,10 @@
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
 import { briefOf, faultyCondition } from '../brief.ts';
-import { groupOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { bad, note, unknownId, downgradeToNote, warning } from './cause.ts';
-import type { Cause } from './cause.ts';
+import { groupOf, type AnyObject } from '../object.ts';
+import { bad, note, unknownId, downgradeToNote, warning, type Cause } from './cause.ts';
 import { apiServiceCause, nodeCause, policyBindingCause, roleBindingCause, webhookCause } from './cluster-causes.ts';
-import { msSince } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { msSince, type ClusterView } from './cluster-view.ts';
 import { deletionCause } from './deletion-cause.ts';
 import { cronJobCause, isSuperseded, jobCause } from './job-causes.ts';
 import { policyCause } from './network-policies.ts';

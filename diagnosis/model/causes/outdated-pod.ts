@@ -2,8 +2,7 @@ import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import type { StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { Pod, PodTemplateSpec } from '../../../api/types/core-v1.ts';
 import type { Cause } from './cause.ts';
-import { builtInOwner, kindIds, nameOf, namespaceOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { builtInOwner, kindIds, nameOf, namespaceOf, type ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
 const valueAt = (object: unknown, path: string): unknown =>

@@ -1,8 +1,7 @@
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
 import { bad, causeByRules, guess, lastEvent, note, suspicion, downgradeToNote, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import {

@@ -1,6 +1,5 @@
 import type { Container } from '../../../api/types/core-v1.ts';
-import { bad, guess, lastEvent, warning } from './cause.ts';
-import type { Cause, EventNote } from './cause.ts';
+import { bad, guess, lastEvent, warning, type Cause, type EventNote } from './cause.ts';
 
 export type ProbeKind = 'liveness' | 'readiness' | 'startup';
 

@@ -1,9 +1,7 @@
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
 import type { AnyObject, Condition } from '../object.ts';
-import { bad, suspicion, downgradeToNote } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { firstCause, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { bad, suspicion, downgradeToNote, type Cause } from './cause.ts';
+import { firstCause, listOf, missingCause, nameOf, namespaceOf, type ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
 const effect = 'cannot route requests';

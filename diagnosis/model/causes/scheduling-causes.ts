@@ -3,10 +3,8 @@ import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Container, Node, Pod } from '../../../api/types/core-v1.ts';
-import { bad, causeByRules, guess, warning } from './cause.ts';
-import type { Cause, Rule } from './cause.ts';
-import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { bad, causeByRules, guess, warning, type Cause, type Rule } from './cause.ts';
+import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf, type ClusterView } from './cluster-view.ts';
 import { gangCause, refusalOf } from './gang-cause.ts';
 import { containersIn } from './spec-references.ts';
 

@@ -1,5 +1,4 @@
-import { everything, matcherOfSet } from '../../../api/meta/labels.ts';
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import { everything, matcherOfSet, type LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { CronJob } from '../../../api/types/batch-v1.ts';
 import type { Pod, Service, ServicePort } from '../../../api/types/core-v1.ts';
@@ -7,8 +6,7 @@ import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, guess, lastEvent, note, suspicion, downgradeToNote, warning } from './cause.ts';
-import type { Cause } from './cause.ts';
+import { bad, guess, lastEvent, note, suspicion, downgradeToNote, warning, type Cause } from './cause.ts';
 import {
   firstCause,
   kindIds,
@@ -20,8 +18,7 @@ import {
   uidOf,
 } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { blockedCause } from './network-policies.ts';
-import type { PodPort } from './network-policies.ts';
+import { blockedCause, type PodPort } from './network-policies.ts';
 import { containersIn, servicesIn, settingsOf } from './spec-references.ts';
 
 export const sliceKind = 'endpointslices.discovery.k8s.io';

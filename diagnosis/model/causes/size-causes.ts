@@ -1,7 +1,6 @@
 import { parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
 import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
-import { warning } from './cause.ts';
-import type { Cause } from './cause.ts';
+import { warning, type Cause } from './cause.ts';
 import { firstCause } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 

@@ -1,9 +1,7 @@
 import type { ConfigMap, PodSpec, VolumeMount } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
-import { warning } from './cause.ts';
-import type { Cause } from './cause.ts';
-import { firstCause, kindIds, abbreviatedList } from './cluster-view.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { warning, type Cause } from './cause.ts';
+import { firstCause, kindIds, abbreviatedList, type ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
 /**

@@ -1,8 +1,7 @@
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
-import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
-import type { Cause, Rule } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule } from './cause.ts';
 import {
   firstCause,
   kindIds,

@@ -1,10 +1,8 @@
 import type { DaemonSet, Deployment, StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { Node, PodSpec, Service } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, guess, lastEvent, note, downgradeToNote, warning } from './cause.ts';
-import type { Cause, Rule } from './cause.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
+import { bad, causeByRules, guess, lastEvent, note, downgradeToNote, warning, type Cause, type Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, rechecked, uidOf } from './cluster-view.ts';
 import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
 import { selectionCause, taintCause } from './scheduling-causes.ts';

@@ -7,8 +7,7 @@ import { kindIds, listOf, nameOf, namespaceOf, abbreviatedList } from '../causes
 import { blocksDns } from '../causes/network-policies.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import type { AnyObject } from '../object.ts';
-import { logContains, variablesOf, wordsOf } from './suspect.ts';
-import type { Mistake, Suspect } from './suspect.ts';
+import { logContains, variablesOf, wordsOf, type Mistake, type Suspect } from './suspect.ts';
 
 export const unresolved =
   /bad address|no such host|ENOTFOUND|EAI_AGAIN|NXDOMAIN|(not|n't) (resolve|translate host)|name or service not known|host not found|UnknownHost|failure in name resolution/i;

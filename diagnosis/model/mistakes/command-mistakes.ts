@@ -1,6 +1,5 @@
 import { guess } from '../causes/cause.ts';
-import { logContains, variablesOf, wordsOf } from './suspect.ts';
-import type { Mistake, Suspect } from './suspect.ts';
+import { logContains, variablesOf, wordsOf, type Mistake, type Suspect } from './suspect.ts';
 
 const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
 const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';

@@ -2,8 +2,7 @@ import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
-import { mountedFilesOf, mountsOf, originOf, logContains, wordsOf } from './suspect.ts';
-import type { Mistake, Suspect } from './suspect.ts';
+import { mountedFilesOf, mountsOf, originOf, logContains, wordsOf, type Mistake, type Suspect } from './suspect.ts';
 
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);

@@ -1,8 +1,7 @@
 import t from 'tap';
 import type { KubeClient } from '../../../client/types.ts';
 import { ago, eventOf, nowMs, objectOf, ownedBy, recordOf } from '../../testing/problems-in.ts';
-import { diagnose } from '../../diagnosis.ts';
-import type { Finding } from '../../diagnosis.ts';
+import { diagnose, type Finding } from '../../diagnosis.ts';
 import type { AnyObject } from '../object.ts';
 
 interface Case {

@@ -1,8 +1,7 @@
 import { guess } from '../causes/cause.ts';
 import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
 import { grantAdvice } from './grant-advice.ts';
-import { mountsOf, wordsOf } from './suspect.ts';
-import type { Mistake, Mount, Suspect } from './suspect.ts';
+import { mountsOf, wordsOf, type Mistake, type Mount, type Suspect } from './suspect.ts';
 
 /** Computes the advice for a failing container (`suspect`). Returns undefined if the rule does not apply to it. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;

@@ -3,8 +3,7 @@ import { hostPort } from '../../../base/net/host-port.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
 import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
-import { mountedFilesOf, originOf, logContains, variablesOf } from './suspect.ts';
-import type { Mistake, Suspect } from './suspect.ts';
+import { mountedFilesOf, originOf, logContains, variablesOf, type Mistake, type Suspect } from './suspect.ts';
 
 /**
  * Reports each Service link variable, such as `SHOP_PORT=tcp://10.96.0.7:80`, that the failing container's program

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindCase, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindCase, type KindGroup } from '../kind-case.ts';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 const roles = new ResourceCases(`${rbac}/namespaces/{ns}/roles`);

@@ -1,5 +1,4 @@
-import { changed } from '../kind-case.ts';
-import type { KindCase } from '../kind-case.ts';
+import { changed, type KindCase } from '../kind-case.ts';
 import { container, deployments, labels, nodes, pods, richPod, roles, services, spec } from './apply-writer.ts';
 
 /** Server-side apply of workloads and related kinds: nested lists, and the subresources `status` and `scale`. */

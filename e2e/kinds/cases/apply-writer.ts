@@ -1,5 +1,4 @@
-import { changed } from '../kind-case.ts';
-import type { KindCase } from '../kind-case.ts';
+import { changed, type KindCase } from '../kind-case.ts';
 
 export type Json = Record<string, unknown>;
 const applyType = 'application/apply-patch+yaml';

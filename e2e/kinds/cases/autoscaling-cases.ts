@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { Changes, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type Changes, type KindGroup } from '../kind-case.ts';
 
 const v1 = new ResourceCases('/apis/autoscaling/v1/namespaces/{ns}/horizontalpodautoscalers');
 const v2 = new ResourceCases('/apis/autoscaling/v2/namespaces/{ns}/horizontalpodautoscalers');

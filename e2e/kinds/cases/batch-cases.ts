@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { Changes, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type Changes, type KindGroup } from '../kind-case.ts';
 import { podSpec } from './pod-parts.ts';
 
 const jobs = new ResourceCases('/apis/batch/v1/namespaces/{ns}/jobs');

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const requests = new ResourceCases('/apis/certificates.k8s.io/v1/certificatesigningrequests');
 const base64 = (text: string): string => Buffer.from(text).toString('base64');

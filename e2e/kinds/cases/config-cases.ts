@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const configMaps = new ResourceCases('/api/v1/namespaces/{ns}/configmaps');
 const secrets = new ResourceCases('/api/v1/namespaces/{ns}/secrets');

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const schemas = new ResourceCases(`${flow}/flowschemas`);

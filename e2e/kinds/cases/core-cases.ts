@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const services = new ResourceCases('/api/v1/namespaces/{ns}/services');
 const nodes = new ResourceCases('/api/v1/nodes');

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const api = '/apis/resource.k8s.io/v1';
 const classes = new ResourceCases(`${api}/deviceclasses`);

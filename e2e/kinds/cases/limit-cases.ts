@@ -1,5 +1,4 @@
-import { changed, ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { changed, ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const pods = new ResourceCases('/api/v1/namespaces/{ns}/pods');
 const claims = new ResourceCases('/api/v1/namespaces/{ns}/persistentvolumeclaims');

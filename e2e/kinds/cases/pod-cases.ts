@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { Changes, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type Changes, type KindGroup } from '../kind-case.ts';
 import { container, podSpec } from './pod-parts.ts';
 
 const pods = new ResourceCases('/api/v1/namespaces/{ns}/pods');

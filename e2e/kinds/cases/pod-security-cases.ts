@@ -1,5 +1,4 @@
-import { changed, ResourceCases } from '../kind-case.ts';
-import type { Changes, KindCase, KindGroup } from '../kind-case.ts';
+import { changed, ResourceCases, type Changes, type KindCase, type KindGroup } from '../kind-case.ts';
 
 const pods = new ResourceCases('/api/v1/namespaces/{ns}/pods');
 const deployments = new ResourceCases('/apis/apps/v1/namespaces/{ns}/deployments');

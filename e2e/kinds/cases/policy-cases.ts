@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindCase, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindCase, type KindGroup } from '../kind-case.ts';
 import { podSpec, selector } from './pod-parts.ts';
 
 const budgets = new ResourceCases('/apis/policy/v1/namespaces/{ns}/poddisruptionbudgets');

@@ -1,5 +1,4 @@
-import { changed, ResourceCases } from '../kind-case.ts';
-import type { KindCase, KindGroup } from '../kind-case.ts';
+import { changed, ResourceCases, type KindCase, type KindGroup } from '../kind-case.ts';
 
 const quotas = new ResourceCases('/api/v1/namespaces/{ns}/resourcequotas');
 const pods = new ResourceCases('/api/v1/namespaces/{ns}/pods');

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 
 const api = '/apis/admissionregistration.k8s.io/v1';
 const validating = new ResourceCases(`${api}/validatingwebhookconfigurations`);

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { Changes, KindGroup } from '../kind-case.ts';
+import { ResourceCases, type Changes, type KindGroup } from '../kind-case.ts';
 
 const volumes = new ResourceCases('/api/v1/persistentvolumes');
 const claims = new ResourceCases('/api/v1/namespaces/{ns}/persistentvolumeclaims');

@@ -1,5 +1,4 @@
-import { ResourceCases } from '../kind-case.ts';
-import type { KindGroup } from '../kind-case.ts';
+import { ResourceCases, type KindGroup } from '../kind-case.ts';
 import { selector, template } from './pod-parts.ts';
 
 const apps = '/apis/apps/v1/namespaces/{ns}';

@@ -1,6 +1,5 @@
 import { group } from '../parity-case.ts';
-import type { Secured } from '../secured.ts';
-import { secured } from '../secured.ts';
+import { secured, type Secured } from '../secured.ts';
 import { op } from '../session.ts';
 
 /**

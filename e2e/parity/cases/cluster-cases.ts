@@ -1,5 +1,4 @@
-import { group } from '../parity-case.ts';
-import type { ParityCase } from '../parity-case.ts';
+import { group, type ParityCase } from '../parity-case.ts';
 import type { Session } from '../session.ts';
 
 /** Calls a method that returns members, and records them without their ids and URLs, which differ between servers. */

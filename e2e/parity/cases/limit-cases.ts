@@ -1,5 +1,4 @@
-import { group } from '../parity-case.ts';
-import type { ParityCase } from '../parity-case.ts';
+import { group, type ParityCase } from '../parity-case.ts';
 
 // near the limits of int64; a JavaScript number can represent both values exactly
 const largest = 2 ** 62;

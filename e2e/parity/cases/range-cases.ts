@@ -1,5 +1,4 @@
-import { group } from '../parity-case.ts';
-import type { CaseOptions, ParityCase } from '../parity-case.ts';
+import { group, type CaseOptions, type ParityCase } from '../parity-case.ts';
 import type { RangeIn, Session } from '../session.ts';
 
 const orders = { none: 0, ascending: 1, descending: 2 } as const;

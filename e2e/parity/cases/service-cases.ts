@@ -1,7 +1,6 @@
 import { eventually } from '../../../testing/eventually.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
-import { group } from '../parity-case.ts';
-import type { ParityCase } from '../parity-case.ts';
+import { group, type ParityCase } from '../parity-case.ts';
 import type { RangeIn, Session } from '../session.ts';
 
 const name = Buffer.from('n');

@@ -1,7 +1,5 @@
-import { group } from '../parity-case.ts';
-import type { ParityCase } from '../parity-case.ts';
-import { op } from '../session.ts';
-import type { CompareIn, OpIn, Session } from '../session.ts';
+import { group, type ParityCase } from '../parity-case.ts';
+import { op, type CompareIn, type OpIn, type Session } from '../session.ts';
 
 const results = { equal: 0, greater: 1, less: 2, 'not equal': 3 } as const;
 const targets = { version: 0, create: 1, mod: 2, value: 3, lease: 4 } as const;

@@ -1,6 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { group } from '../parity-case.ts';
-import type { CaseOptions, ParityCase } from '../parity-case.ts';
+import { group, type CaseOptions, type ParityCase } from '../parity-case.ts';
 import type { Session } from '../session.ts';
 import { codecOf } from '../../../store/etcd/client/etcd-calls.ts';
 import { framed } from '../wire-client.ts';

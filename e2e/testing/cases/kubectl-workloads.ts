@@ -1,5 +1,4 @@
-import { untilMatches } from '../shell-session.ts';
-import type { Step } from '../shell-session.ts';
+import { untilMatches, type Step } from '../shell-session.ts';
 
 const manifest = (change: (text: string) => string = (text) => text): string =>
   change(`apiVersion: apps/v1

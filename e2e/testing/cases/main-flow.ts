@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
-import { createNamespace, ShellSession, untilPrints } from '../shell-session.ts';
-import type { SessionOptions } from '../shell-session.ts';
+import { createNamespace, ShellSession, untilPrints, type SessionOptions } from '../shell-session.ts';
 
 const podNames = 'kubectl get pods -l app=web -o jsonpath=\'{range .items[*]}{.metadata.name}{"\\n"}{end}\'';
 

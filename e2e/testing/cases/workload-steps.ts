@@ -1,5 +1,4 @@
-import { untilMatches } from '../shell-session.ts';
-import type { Step } from '../shell-session.ts';
+import { untilMatches, type Step } from '../shell-session.ts';
 
 const applyYaml = (text: string): string => `kubectl apply -f - <<'END'\n${text}\nEND`;
 

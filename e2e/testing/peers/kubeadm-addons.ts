@@ -5,10 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { loadState } from '../../../cluster/state/layout/state.ts';
 import { placeProgram, placeWithLibraries, shellLayer } from '../image-files.ts';
-import { buildImages } from '../image-layout.ts';
-import type { Image } from '../image-layout.ts';
-import { execute } from '../../../testing/local-cluster.ts';
-import type { LocalCluster } from '../../../testing/local-cluster.ts';
+import { buildImages, type Image } from '../image-layout.ts';
+import { execute, type LocalCluster } from '../../../testing/local-cluster.ts';
 import { findPeer } from '../../../testing/peers.ts';
 
 const run = promisify(execFile);

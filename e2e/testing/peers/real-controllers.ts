@@ -3,14 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { kubectlBinaries } from '../../../testing/local-cluster.ts';
-import { startOneNode } from '../one-node.ts';
-import type { OneNode } from '../one-node.ts';
+import { startOneNode, type OneNode } from '../one-node.ts';
 import { findPeer, skipUnlessInstalled } from '../../../testing/peers.ts';
-import { startRealComponent } from './real-component.ts';
-import type { RealComponent } from './real-component.ts';
+import { startRealComponent, type RealComponent } from './real-component.ts';
 import { serverFaults } from '../server-faults.ts';
-import { ShellSession, untilPrints } from '../shell-session.ts';
-import type { Step } from '../shell-session.ts';
+import { ShellSession, untilPrints, type Step } from '../shell-session.ts';
 
 export const realControllersMissing = skipUnlessInstalled('kubectl', 'kube-controller-manager', 'kube-scheduler');
 const timeoutMs = 60_000;

@@ -1,6 +1,5 @@
 import { ImageError } from '../image-error.ts';
-import { readBounded } from './http.ts';
-import type { Answer, Http } from './http.ts';
+import { readBounded, type Answer, type Http } from './http.ts';
 import type { PullAuth } from './settings.ts';
 
 const tokenBytesMax = 1024 * 1024;

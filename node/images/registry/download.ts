@@ -1,8 +1,6 @@
-import { createHash } from 'node:crypto';
-import type { Hash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, rm, type FileHandle } from 'node:fs/promises';
 import { messageOf } from '../../../base/message-of.ts';
 import { sleep } from '../../../base/clock.ts';
 import { ImageError } from '../image-error.ts';

@@ -1,14 +1,12 @@
 import { readAtMost } from '../../../base/http/read-at-most.ts';
 import type { SecureContext } from 'node:tls';
-import { Agent, EnvHttpProxyAgent, request } from 'undici';
-import type { Dispatcher } from 'undici';
+import { Agent, EnvHttpProxyAgent, request, type Dispatcher } from 'undici';
 import { messageOf } from '../../../base/message-of.ts';
 import { trustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { ImageError } from '../image-error.ts';
 import { trustedAuthorities } from './authorities.ts';
 import { noProxyOf, proxyFor } from './proxy-settings.ts';
-import { isLoopback } from './settings.ts';
-import type { Endpoint } from './settings.ts';
+import { isLoopback, type Endpoint } from './settings.ts';
 
 /** A response. `url` is its final address, after any redirects. */
 export type Answer = Dispatcher.ResponseData & { readonly url: URL };

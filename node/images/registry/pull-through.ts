@@ -1,7 +1,6 @@
 import { connectUnix } from '../../../base/net/unix-socket.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { ImageError } from '../image-error.ts';
-import type { ImageErrorCode } from '../image-error.ts';
+import { ImageError, type ImageErrorCode } from '../image-error.ts';
 import type { PullAuth } from './settings.ts';
 
 /** A request to pull an image. It is sent as one line of JSON to a process in the host's network namespace. */

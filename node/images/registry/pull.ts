@@ -3,16 +3,13 @@ import { join } from 'node:path';
 import { hexOf } from '../digest.ts';
 import type { ImageContent } from '../image-content.ts';
 import { ImageError } from '../image-error.ts';
-import { choosePlatform, parseDescription, parseManifest } from '../manifest.ts';
-import type { Manifest, Platform } from '../manifest.ts';
-import { nameOf } from '../reference.ts';
-import type { ImageReference } from '../reference.ts';
+import { choosePlatform, parseDescription, parseManifest, type Manifest, type Platform } from '../manifest.ts';
+import { nameOf, type ImageReference } from '../reference.ts';
 import { userLogin } from './docker-login.ts';
 import { download } from './download.ts';
 import { hostsFor } from './hosts-file.ts';
 import type { RegistryClient } from './registry-client.ts';
-import { endpointsOf } from './settings.ts';
-import type { Endpoint, PullAuth } from './settings.ts';
+import { endpointsOf, type Endpoint, type PullAuth } from './settings.ts';
 
 const indexDepthMax = 3;
 /** How many bytes of a layer to read at once. */

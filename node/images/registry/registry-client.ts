@@ -4,8 +4,7 @@ import { ImageError } from '../image-error.ts';
 import { documentBytesMax } from '../manifest.ts';
 import { authorizationFor, parseChallenge } from './authorization.ts';
 import { userLogin } from './docker-login.ts';
-import { Http, readBounded } from './http.ts';
-import type { Answer } from './http.ts';
+import { Http, readBounded, type Answer } from './http.ts';
 import type { Endpoint } from './settings.ts';
 
 const manifestTypes = [

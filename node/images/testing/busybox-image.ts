@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { symlinkTo } from './archives.ts';
-import { makeImage } from './images.ts';
-import type { MadeImage } from './images.ts';
+import { makeImage, type MadeImage } from './images.ts';
 
 const applets = 'sh sleep true false echo cat env httpd wget test kill mkdir id ls ps hostname nc touch rm'.split(' ');
 

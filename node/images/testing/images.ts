@@ -2,10 +2,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { digestOf } from '../digest.ts';
-import { thisPlatform } from '../manifest.ts';
-import type { ImageConfig, Platform } from '../manifest.ts';
-import { tarOf } from './archives.ts';
-import type { ArchiveEntry } from './archives.ts';
+import { thisPlatform, type ImageConfig, type Platform } from '../manifest.ts';
+import { tarOf, type ArchiveEntry } from './archives.ts';
 
 export interface MadeImage {
   readonly config: Buffer;

@@ -1,10 +1,8 @@
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { digestOf } from '../digest.ts';
-import { ociIndex, ociManifest } from './images.ts';
-import type { MadeImage } from './images.ts';
+import { ociIndex, ociManifest, type MadeImage } from './images.ts';
 
 export interface TestRegistry {
   /** `127.0.0.1:12345` */

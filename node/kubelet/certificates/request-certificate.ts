@@ -4,11 +4,9 @@ import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
-import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
-import { ApiError } from '../../../client/types.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import { ApiError, type KubeClient } from '../../../client/types.ts';
 
 /** PEM strings. */
 export interface CertificatePair {

@@ -1,14 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { machineTimeMs, sleep, sleepOrAdvance } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { machineTimeMs, sleep, sleepOrAdvance, type Clock } from '../../../base/clock.ts';
 import { coversNames } from '../../../base/crypto/covers-names.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { lifetimeOf, renewalMs } from './certificate-store.ts';
-import type { CertificateStore } from './certificate-store.ts';
-import { requestCertificate } from './request-certificate.ts';
-import type { CertificateNeed, CertificatePair } from './request-certificate.ts';
+import { lifetimeOf, renewalMs, type CertificateStore } from './certificate-store.ts';
+import { requestCertificate, type CertificateNeed, type CertificatePair } from './request-certificate.ts';
 
 export interface RotatingCertificateOptions {
   readonly store: CertificateStore;

@@ -1,5 +1,4 @@
-import { qosClassOf } from '../../../api/pods/qos-class.ts';
-import type { QosClass } from '../../../api/pods/qos-class.ts';
+import { qosClassOf, type QosClass } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
 /** The parent cgroup of all pods. The QoS classes Burstable and BestEffort have their own cgroups below it. */

@@ -6,8 +6,7 @@ import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import { limitFiles, podCgroupLimits, sharesOf } from './cgroup-limits.ts';
-import type { CgroupLimits } from './cgroup-limits.ts';
+import { limitFiles, podCgroupLimits, sharesOf, type CgroupLimits } from './cgroup-limits.ts';
 import {
   podCgroupPath,
   podCgroupPathIn,

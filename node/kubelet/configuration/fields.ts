@@ -1,6 +1,5 @@
 import type { Taint } from '../../../api/types/core-v1.ts';
-import { amounts, duration, objects, oneOf, size, text, texts, whole, yesOrNo } from './field-kinds.ts';
-import type { Field } from './field-kinds.ts';
+import { amounts, duration, objects, oneOf, size, text, texts, whole, yesOrNo, type Field } from './field-kinds.ts';
 
 export interface PriorityGrace {
   readonly priority: number;

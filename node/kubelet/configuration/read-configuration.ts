@@ -3,10 +3,8 @@ import { isObject } from '../../../base/json-object.ts';
 import { JsonSyntaxError } from '../../../api/codec/json-scanner.ts';
 import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { checkSettings } from './check-settings.ts';
-import { ConfigurationError } from './field-kinds.ts';
-import type { Field } from './field-kinds.ts';
-import { defaultSettings, fields, unsupported, withoutEffect } from './fields.ts';
-import type { KubeletSettings } from './fields.ts';
+import { ConfigurationError, type Field } from './field-kinds.ts';
+import { defaultSettings, fields, unsupported, withoutEffect, type KubeletSettings } from './fields.ts';
 
 export interface ReadConfiguration {
   /** the settings of the file, and defaults for all others */

@@ -1,6 +1,5 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { protocolNumber } from '../../cri/types.ts';
-import type { DnsConfig, PodSandboxConfig, UserNamespace } from '../../cri/types.ts';
+import { protocolNumber, type DnsConfig, type PodSandboxConfig, type UserNamespace } from '../../cri/types.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
 import { podLabels } from '../plan/observed-pod.ts';
 import { dottedSysctl } from './security-admission.ts';

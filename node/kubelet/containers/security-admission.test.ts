@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { PodSpec } from '../../../api/types/core-v1.ts';
-import { securityFailure } from './security-admission.ts';
-import type { SecuritySupport } from './security-admission.ts';
+import { securityFailure, type SecuritySupport } from './security-admission.ts';
 
 const none: SecuritySupport = {
   features: { supplementalGroupsPolicy: false },

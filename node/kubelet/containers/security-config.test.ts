@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
-import { containerConfigOf } from './container-config.ts';
-import type { ContainerConfigInput } from './container-config.ts';
+import { containerConfigOf, type ContainerConfigInput } from './container-config.ts';
 import { sandboxConfigOf } from './sandbox-config.ts';
 import { UserNamespaces } from './user-namespaces.ts';
 

@@ -1,7 +1,6 @@
 import type { Container } from '../../../api/types/core-v1.ts';
 import { pullErrors } from '../images/arrived-images.ts';
-import { LostVolumeError } from './container-starter.ts';
-import type { EventSink } from './container-starter.ts';
+import { LostVolumeError, type EventSink } from './container-starter.ts';
 import type { StartError } from '../images/image-puller.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { nextBackoff } from '../plan/restart-backoff.ts';

@@ -2,12 +2,10 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import type { IdMapping, UserNamespace } from '../../cri/types.ts';
-import { namespaceMode } from '../../cri/types.ts';
+import { namespaceMode, type IdMapping, type UserNamespace } from '../../cri/types.ts';
 import { shiftOwners } from '../../runtime/oci/shift-owners.ts';
 import { ownIds } from '../../runtime/id-ranges.ts';
-import { howToGetIds, idsPerPod, podRanges } from '../../runtime/pod/pod-users.ts';
-import type { ExistingIds } from '../../runtime/pod/pod-users.ts';
+import { howToGetIds, idsPerPod, podRanges, type ExistingIds } from '../../runtime/pod/pod-users.ts';
 import { volumeFolderOf } from '../volume-paths.ts';
 
 /** The file in a pod's folder that records its id range. Kubernetes' kubelet uses the same name. */

@@ -3,12 +3,10 @@ import { join } from 'node:path';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { folderUsage } from '../stats/folder-usage.ts';
-import { keptMs, planRetention } from './plan-retention.ts';
-import type { KeptLogs } from './plan-retention.ts';
+import { keptMs, planRetention, type KeptLogs } from './plan-retention.ts';
 
 /** A deleted pod whose logs are still on this node. Clients get this as JSON. */
 export interface DeletedPod {

@@ -7,14 +7,10 @@ import type { KubeletSettings } from '../configuration/fields.ts';
 import type { Failure } from '../plan/pod-record.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
-import { observationsOf } from './observations.ts';
-import type { Observations } from './observations.ts';
-import { noEviction, planEviction } from './plan-eviction.ts';
-import type { EvictionState } from './plan-eviction.ts';
-import { rankPods } from './rank-pods.ts';
-import type { Candidate } from './rank-pods.ts';
-import { signals, thresholdsOf } from './thresholds.ts';
-import type { PressureType, Threshold } from './thresholds.ts';
+import { observationsOf, type Observations } from './observations.ts';
+import { noEviction, planEviction, type EvictionState } from './plan-eviction.ts';
+import { rankPods, type Candidate } from './rank-pods.ts';
+import { signals, thresholdsOf, type PressureType, type Threshold } from './thresholds.ts';
 
 export interface EvictionManagerOptions {
   readonly clock: Clock;

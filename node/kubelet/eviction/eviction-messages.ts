@@ -5,10 +5,8 @@ import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ContainerStats } from '../stats/summary-types.ts';
 import type { Observations } from './observations.ts';
-import { isCritical } from './rank-pods.ts';
-import type { Candidate } from './rank-pods.ts';
-import { amountIn, signals } from './thresholds.ts';
-import type { Threshold } from './thresholds.ts';
+import { isCritical, type Candidate } from './rank-pods.ts';
+import { amountIn, signals, type Threshold } from './thresholds.ts';
 
 const kibi = 1024;
 

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
-import { defaultSettings } from '../configuration/fields.ts';
-import type { KubeletSettings } from '../configuration/fields.ts';
+import { defaultSettings, type KubeletSettings } from '../configuration/fields.ts';
 import type { PodStats } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
 import { type Observations, observationsOf } from './observations.ts';

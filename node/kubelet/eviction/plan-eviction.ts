@@ -1,6 +1,5 @@
 import type { Observations } from './observations.ts';
-import { amountIn, signals } from './thresholds.ts';
-import type { PressureType, Threshold } from './thresholds.ts';
+import { amountIn, signals, type PressureType, type Threshold } from './thresholds.ts';
 
 /** The result of the last check. */
 export interface EvictionState {

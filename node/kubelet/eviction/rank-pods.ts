@@ -1,8 +1,7 @@
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodStats } from '../stats/summary-types.ts';
-import { signals } from './thresholds.ts';
-import type { Signal } from './thresholds.ts';
+import { signals, type Signal } from './thresholds.ts';
 
 export interface Candidate {
   readonly pod: Pod;

@@ -1,7 +1,6 @@
 import { QuantityError, parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
 import { ConfigurationError, goDurationOf } from '../configuration/field-kinds.ts';
-import { fields } from '../configuration/fields.ts';
-import type { KubeletSettings } from '../configuration/fields.ts';
+import { fields, type KubeletSettings } from '../configuration/fields.ts';
 
 /** The resource of each eviction signal, and the node condition that is set when the resource is low. */
 export const signals = {

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { deserialize, serialize } from 'node:v8';
-import { usageRanges } from '../../../api/pods/usage-ranges.ts';
-import type { UsageRange, UsageSelection } from '../../../api/pods/usage-ranges.ts';
+import { usageRanges, type UsageRange, type UsageSelection } from '../../../api/pods/usage-ranges.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';

@@ -1,5 +1,4 @@
-import { elapsedMs } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { elapsedMs, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -7,8 +6,7 @@ import type { Image } from '../../cri/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import { unlessGone } from '../plan/observed-pod.ts';
 import { fileSystemOf } from '../stats/folder-usage.ts';
-import { bytesToFree, isImageUsed, removableImages } from './plan-image-removal.ts';
-import type { KnownImage } from './plan-image-removal.ts';
+import { bytesToFree, isImageUsed, removableImages, type KnownImage } from './plan-image-removal.ts';
 
 export interface ImageGarbageOptions {
   readonly cri: CriClient;

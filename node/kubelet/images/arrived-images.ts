@@ -1,6 +1,5 @@
 import { allContainers } from '../../../api/pods/containers.ts';
-import { elapsedMs } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { elapsedMs, type Clock } from '../../../base/clock.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 

@@ -1,8 +1,7 @@
 import { parseTime } from '../../../api/meta/time.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
-import { metric } from '../../../base/metrics/metrics-text.ts';
-import type { Labels } from '../../../base/metrics/metrics-text.ts';
+import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import { podCgroupPath } from '../cgroups/cgroup-names.ts';
 import type { Machine } from '../node/machine.ts';
 import { resourcesOf } from '../containers/security-context.ts';

@@ -1,6 +1,5 @@
 import { parseTime } from '../../../api/meta/time.ts';
-import { metric } from '../../../base/metrics/metrics-text.ts';
-import type { Labels } from '../../../base/metrics/metrics-text.ts';
+import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import type { Summary } from '../stats/summary-types.ts';
 
 type Sample = readonly [labels: Labels, value: number, measuredMs?: number];

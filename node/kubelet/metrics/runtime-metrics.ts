@@ -1,5 +1,4 @@
-import { metric } from '../../../base/metrics/metrics-text.ts';
-import type { Labels } from '../../../base/metrics/metrics-text.ts';
+import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { Metric } from '../../cri/stats-types.ts';
 

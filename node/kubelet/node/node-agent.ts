@@ -1,8 +1,7 @@
 import type { Lease } from '../../../api/types/coordination-v1.ts';
 import type { Node, NodeStatus } from '../../../api/types/core-v1.ts';
-import { rfc3339Micro, sleep } from '../../../base/clock.ts';
+import { rfc3339Micro, sleep, type Clock } from '../../../base/clock.ts';
 import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
-import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';

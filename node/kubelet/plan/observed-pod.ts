@@ -1,10 +1,8 @@
-import { containerState, sandboxState } from '../../cri/types.ts';
+import { containerState, sandboxState, type ContainerStatus, type PodSandboxStatus } from '../../cri/types.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { asElapsed } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { asElapsed, type CorrectTime } from '../../../base/time/stored-times.ts';
 import type { CriClient } from '../../cri/client.ts';
-import type { ContainerStatus, PodSandboxStatus } from '../../cri/types.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 
 /** Labels by which the kubelet finds its pods in a runtime; crictl shows them too. */

@@ -3,8 +3,7 @@ import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
-import { isRunning } from './observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import { isRunning, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
 import type { Action, Plan, StopAction } from './actions.ts';
 import type { PodRecord } from './pod-record.ts';
 

@@ -2,8 +2,7 @@ import t from 'tap';
 import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import type { ObservedPod } from './observed-pod.ts';
-import { plan } from './plan.ts';
-import type { PlanInput } from './plan.ts';
+import { plan, type PlanInput } from './plan.ts';
 import { passingProbes, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
 
 const { running, exited } = containerState;

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { othersAfterEarlierResizes } from './resize-order.ts';
-import type { Holder } from './resize-order.ts';
+import { othersAfterEarlierResizes, type Holder } from './resize-order.ts';
 import { resizePending } from './resize.ts';
 
 /** A pod with 100m of CPU whose resize to `cpu` has been deferred since `sinceMs`. */

@@ -1,6 +1,5 @@
 /** Changes the resources of running containers: https://kep.k8s.io/1287 */
-import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
-import type { Amounts } from '../../../api/pods/pod-resources.ts';
+import { amountOf, podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type {
   Container,
@@ -10,10 +9,8 @@ import type {
   ResourceRequirements,
 } from '../../../api/types/core-v1.ts';
 import type { CriClient } from '../../cri/client.ts';
-import { isRunning, newestOf } from './observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
-import type { PodRecord } from './pod-record.ts';
-import type { ResizePending } from './pod-record.ts';
+import { isRunning, newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
+import type { PodRecord, ResizePending } from './pod-record.ts';
 
 const resizable = ['cpu', 'memory'] as const;
 type Resizable = (typeof resizable)[number];

@@ -1,8 +1,7 @@
 import { mayRestartAllContainers, restartsAllContainers } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
-import { newestOf } from './observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import { newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
 
 /**
  * The exit of one container may trigger a restart of all containers of its pod in place: https://kep.k8s.io/5532

@@ -1,7 +1,6 @@
 import { hostPortsOf, portsClash } from '../../../api/pods/host-ports.ts';
 import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
-import { podRequests } from '../../../api/pods/pod-resources.ts';
-import type { Amounts } from '../../../api/pods/pod-resources.ts';
+import { podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';

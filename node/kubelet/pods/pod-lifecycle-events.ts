@@ -1,5 +1,4 @@
-import { nextRound, sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { nextRound, sleep, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';

@@ -1,5 +1,4 @@
-import { Server, ServerCredentials } from '@grpc/grpc-js';
-import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from '@grpc/grpc-js';
 import t from 'tap';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';

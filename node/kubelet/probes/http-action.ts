@@ -1,7 +1,5 @@
-import { get as httpGet } from 'node:http';
-import type { OutgoingHttpHeaders, RequestOptions } from 'node:http';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { get as httpGet, type OutgoingHttpHeaders, type RequestOptions } from 'node:http';
+import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';

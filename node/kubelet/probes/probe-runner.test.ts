@@ -1,13 +1,11 @@
 import { createServer } from 'node:http';
-import { createServer as createTcpServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 import t from 'tap';
 import type { Probe } from '../../../api/types/core-v1.ts';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import type { GrpcCode } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type GrpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
 import { ProbeManager } from './probe-manager.ts';

@@ -1,5 +1,4 @@
-import { isRunning, readySandbox } from '../plan/observed-pod.ts';
-import type { ObservedPod } from '../plan/observed-pod.ts';
+import { isRunning, readySandbox, type ObservedPod } from '../plan/observed-pod.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { podIpsOf } from '../status/pod-ips.ts';
 import type { ProbeManager } from './probe-manager.ts';

@@ -1,8 +1,7 @@
 import type { ContainerImage } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
-import { featuresOf } from './runtime-features.ts';
-import type { RuntimeFeatures } from './runtime-features.ts';
+import { featuresOf, type RuntimeFeatures } from './runtime-features.ts';
 
 export interface RuntimeHealth {
   /** why pods cannot run now, with Kubernetes' message; undefined if they can */

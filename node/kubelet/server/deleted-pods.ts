@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { messageOf } from '../../../client/api-errors.ts';
-import { answerJson, answerText } from './kubelet-request.ts';
-import type { KubeletRequest } from './kubelet-request.ts';
+import { answerJson, answerText, type KubeletRequest } from './kubelet-request.ts';
 import { logOptionsOf, LogOptionsError } from './log-options.ts';
 import { readLog } from './log-reader.ts';
 

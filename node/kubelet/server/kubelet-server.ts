@@ -1,6 +1,5 @@
-import { createServer } from 'node:https';
+import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
@@ -18,8 +17,7 @@ import { configz, healthz, metrics, stats, usageHistory } from './report-handler
 import { run } from './run-command.ts';
 import { runningPods } from './running-pods.ts';
 import { stream, streamOpeners } from './streaming.ts';
-import type { KubeletRequest, KubeletServerOptions } from './kubelet-request.ts';
-import { answerJson, answerText } from './kubelet-request.ts';
+import { answerJson, answerText, type KubeletRequest, type KubeletServerOptions } from './kubelet-request.ts';
 
 interface Upgrade {
   readonly socket: Socket;

@@ -4,8 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
-import { LineSplitter } from './log-file.ts';
-import type { LogFile } from './log-file.ts';
+import { LineSplitter, type LogFile } from './log-file.ts';
 
 /** Returns the full paths of a log's parts (the files that log rotation has left), oldest first. */
 async function listParts(path: string): Promise<string[]> {

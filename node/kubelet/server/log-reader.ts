@@ -1,12 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { sleep } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
-import { LineReader, tailStart } from './log-file.ts';
-import type { LogFile } from './log-file.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
+import { LineReader, tailStart, type LogFile } from './log-file.ts';
 import { parseLogLine } from './log-line.ts';
 import type { LogOptions } from './log-options.ts';
-import { linesOfPart, openNewest, partsAfter, partsOfTail, partsSince } from './log-parts.ts';
-import type { OpenLog } from './log-parts.ts';
+import { linesOfPart, openNewest, partsAfter, partsOfTail, partsSince, type OpenLog } from './log-parts.ts';
 
 const pollMs = 100;
 const newline = 0x0a;

@@ -2,11 +2,9 @@ import type { Container, EnvVar, FileKeySelector, Pod, Service } from '../../../
 import { hostPort } from '../../../base/net/host-port.ts';
 import { isStatic } from '../static/manifest.ts';
 import { readEnvFile, valueInEnvFile } from './env-file.ts';
-import { fieldValue, resourceValue } from './field-ref.ts';
-import type { NodeFacts } from './field-ref.ts';
+import { fieldValue, resourceValue, type NodeFacts } from './field-ref.ts';
 import { MissingSourceError } from './missing-source.ts';
-import { configMapData, secretData } from './pod-sources.ts';
-import type { PodSources } from './pod-sources.ts';
+import { configMapData, secretData, type PodSources } from './pod-sources.ts';
 
 /** Replaces `$(NAME)` by the variable's value. Unknown names stay as they are, and `$$` becomes a dollar sign. */
 export const expand = (text: string, variables: ReadonlyMap<string, string>): string =>

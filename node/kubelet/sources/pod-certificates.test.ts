@@ -2,12 +2,11 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import 'reflect-metadata';
 import { Pkcs10CertificateRequest } from '@peculiar/x509';
 import t from 'tap';
-import { ApiError } from '../../../client/types.ts';
+import { ApiError, type KubeClient, type ResourceRef } from '../../../client/types.ts';
 import { requestCertificate } from '../certificates/request-certificate.ts';
 import type { PodCertificateRequest } from '../../../api/types/certificates-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339, systemClock } from '../../../base/clock.ts';
-import type { KubeClient, ResourceRef } from '../../../client/types.ts';
 import { PodCertificates } from './pod-certificates.ts';
 
 const pod: Pod = { metadata: { name: 'p', namespace: 'ns', uid: 'u' }, spec: { nodeName: 'n1', containers: [] } };

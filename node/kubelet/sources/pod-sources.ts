@@ -10,8 +10,7 @@ import type {
   Secret,
   Service,
 } from '../../../api/types/core-v1.ts';
-import { machineTimeMs } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { machineTimeMs, type Clock } from '../../../base/clock.ts';
 import { ifFound, isNotFound } from '../../../client/api-errors.ts';
 import {
   clusterTrustBundles,
@@ -22,12 +21,9 @@ import {
   secrets,
 } from '../../../client/resources.ts';
 import { atMost } from '../at-most.ts';
-import { PodCertificates } from './pod-certificates.ts';
-import { TokenCache } from './token-cache.ts';
-import type { IssuedToken } from './token-cache.ts';
+import { PodCertificates, type PodCredentials } from './pod-certificates.ts';
+import { TokenCache, type IssuedToken, type TokenOptions } from './token-cache.ts';
 import type { Informer, KubeClient } from '../../../client/types.ts';
-import type { PodCredentials } from './pod-certificates.ts';
-import type { TokenOptions } from './token-cache.ts';
 
 /** Reads the objects to which pods refer. */
 export interface PodSources {

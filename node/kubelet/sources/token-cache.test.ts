@@ -1,8 +1,7 @@
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
-import { ApiError } from '../../../client/types.ts';
+import { ApiError, type KubeClient, type Informer } from '../../../client/types.ts';
 import { rfc3339, systemClock } from '../../../base/clock.ts';
-import type { KubeClient, Informer } from '../../../client/types.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { apiPodSources } from './pod-sources.ts';
 import { TokenCache } from './token-cache.ts';

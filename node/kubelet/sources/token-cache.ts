@@ -1,5 +1,4 @@
-import { machineTimeMs } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { machineTimeMs, type Clock } from '../../../base/clock.ts';
 
 export interface TokenOptions {
   readonly audience?: string;

@@ -4,11 +4,9 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
-import type { KubeClient, Lister } from '../../../client/types.ts';
+import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
 import { PeriodicTask } from '../../../base/time/periodic-task.ts';
-import { readManifests } from './manifest-files.ts';
-import type { ReadManifests } from './manifest-files.ts';
+import { readManifests, type ReadManifests } from './manifest-files.ts';
 
 export const mirrorAnnotation = 'kubernetes.io/config.mirror';
 

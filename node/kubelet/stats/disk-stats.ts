@@ -1,10 +1,8 @@
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { PodFiles } from '../pod-files.ts';
-import { fileSystemOf, folderUsage } from './folder-usage.ts';
-import type { FolderUsage } from './folder-usage.ts';
+import { fileSystemOf, folderUsage, type FolderUsage } from './folder-usage.ts';
 import type { ContainerStats, FsStats, PodStats, VolumeStats } from './summary-types.ts';
 import { isExternal, volumePathOf } from '../volume-paths.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { resourceMetrics } from '../metrics/resource-metrics.ts';
 import { cpuNanosecondsIn, interfacesIn, memoryIn } from './machine-usage.ts';
-import { podsOf } from './pod-stats.ts';
-import type { RuntimeUsage } from './pod-stats.ts';
+import { podsOf, type RuntimeUsage } from './pod-stats.ts';
 import { UsageRates } from './usage-rates.ts';
 
 const second = 1e9;

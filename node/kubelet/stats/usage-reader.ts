@@ -1,16 +1,12 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { rfc3339, rfc3339Micro } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339, rfc3339Micro, type Clock } from '../../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
-import { containerState, sandboxState } from '../../cri/types.ts';
-import type { FilesystemUsage } from '../../cri/types.ts';
+import { containerState, sandboxState, type FilesystemUsage } from '../../cri/types.ts';
 import type { DiskStats } from './disk-stats.ts';
 import { fileSystemOf } from './folder-usage.ts';
-import { readMachineUsage } from './machine-usage.ts';
-import type { MachineUsage } from './machine-usage.ts';
-import { podsOf } from './pod-stats.ts';
-import type { RuntimeUsage } from './pod-stats.ts';
+import { readMachineUsage, type MachineUsage } from './machine-usage.ts';
+import { podsOf, type RuntimeUsage } from './pod-stats.ts';
 import type { FsStats, NodeStats, Summary } from './summary-types.ts';
 import { UsageRates } from './usage-rates.ts';
 

@@ -13,8 +13,7 @@ import type {
   ResourceRequirements,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
-import { containerStatuses } from './container-statuses.ts';
-import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
+import { containerStatuses, type ContainerStatuses, type StatusInput } from './container-statuses.ts';
 import { isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
 import { podIpsOf, reportedIps } from './pod-ips.ts';
 import { currentRound, newestOfRound } from '../plan/restart-round.ts';

@@ -1,11 +1,9 @@
 import t from 'tap';
 import type { Container, Pod, PodStatus } from '../../../api/types/core-v1.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { containerState } from '../../cri/types.ts';
 import type { Action } from '../plan/actions.ts';
-import { isRunning } from '../plan/observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
+import { isRunning, type ObservedContainer, type ObservedPod } from '../plan/observed-pod.ts';
 import { planEnd } from '../plan/plan-end.ts';
 import { plan } from '../plan/plan.ts';
 import { roundAnnotation } from '../plan/restart-round.ts';

@@ -16,8 +16,7 @@ import {
   services,
 } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
-import { startKubelet } from '../kubelet.ts';
-import type { Kubelet, KubeletOptions } from '../kubelet.ts';
+import { startKubelet, type Kubelet, type KubeletOptions } from '../kubelet.ts';
 
 /** Starts a kubelet with its own API server. The default runtime `embedded` simulates containers. */
 export async function startNode(test: Test, options: Partial<KubeletOptions> = {}) {

@@ -8,8 +8,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { ImageStore } from '../../images/image-store.ts';
 import { busyboxImage } from '../../images/testing/busybox-image.ts';
-import { named, pointerTo, writeLayout } from '../../images/testing/images.ts';
-import type { MadeImage } from '../../images/testing/images.ts';
+import { named, pointerTo, writeLayout, type MadeImage } from '../../images/testing/images.ts';
 import type { KubeletOptions } from '../kubelet.ts';
 import { startNode } from './node.ts';
 

@@ -1,11 +1,8 @@
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
-import { containerState, sandboxState } from '../../cri/types.ts';
-import type { PodSandboxStatus } from '../../cri/types.ts';
-import { specHashAnnotation } from '../plan/observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
+import { containerState, sandboxState, type PodSandboxStatus } from '../../cri/types.ts';
+import { specHashAnnotation, type ObservedContainer, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action } from '../plan/actions.ts';
-import { newRecord } from '../plan/pod-record.ts';
-import type { PodRecord } from '../plan/pod-record.ts';
+import { newRecord, type PodRecord } from '../plan/pod-record.ts';
 import { specHash } from '../plan/spec-hash.ts';
 
 export const nowMs = Date.UTC(2026, 0, 2);

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
-import { expandLocalVolumes } from './expansion.ts';
-import type { ExpansionOptions } from './expansion.ts';
+import { expandLocalVolumes, type ExpansionOptions } from './expansion.ts';
 
 const pod: Pod = {
   metadata: { name: 'p', namespace: 'ns' },

@@ -9,22 +9,18 @@ import type {
 } from '../../../api/types/core-v1.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import { hasFiles, writeAtomically } from './atomic-files.ts';
-import type { VolumeFile } from './atomic-files.ts';
-import { fieldValue, resourceValue } from '../sources/field-ref.ts';
-import type { NodeFacts } from '../sources/field-ref.ts';
+import { hasFiles, writeAtomically, type VolumeFile } from './atomic-files.ts';
+import { fieldValue, resourceValue, type NodeFacts } from '../sources/field-ref.ts';
 import type { CsiVolumes } from './csi/csi-volumes.ts';
 import { hostPathOf } from './host-path.ts';
 import { deviceFolderOf } from './loop-device.ts';
-import { claimedPath } from './claimed-volume.ts';
-import type { MountCsi } from './claimed-volume.ts';
+import { claimedPath, type MountCsi } from './claimed-volume.ts';
 import { memoryVolumeBytes, mountMemory } from './memory-volume.ts';
 import { isMadeOfObjects, isWritten, mountedVolumes } from '../plan/mounted-volumes.ts';
 import { credentialFiles, trustBundleText } from './projected-certificates.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
-import { configMapData, secretData } from '../sources/pod-sources.ts';
-import type { PodSources } from '../sources/pod-sources.ts';
+import { configMapData, secretData, type PodSources } from '../sources/pod-sources.ts';
 import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
 import { isExternal, saveVolumePaths, volumeFolderOf } from '../volume-paths.ts';
 

@@ -1,8 +1,6 @@
 import t from 'tap';
-import { namespaceMode, securityProfileType } from '../../cri/types.ts';
-import type { ContainerConfig } from '../../cri/types.ts';
-import { containerSpec } from './container-spec.ts';
-import type { ContainerSpecInput } from './container-spec.ts';
+import { namespaceMode, securityProfileType, type ContainerConfig } from '../../cri/types.ts';
+import { containerSpec, type ContainerSpecInput } from './container-spec.ts';
 
 const base: ContainerConfig = {
   metadata: { name: 'c', attempt: 0 },

@@ -1,13 +1,10 @@
 import { namespaceMode, securityProfileType } from '../../cri/types.ts';
 import type { ContainerConfig, LinuxContainerSecurityContext, SecurityProfile } from '../../cri/types.ts';
 import { capabilitiesFor } from './capabilities.ts';
-import { containerMounts, hasTtyGroup, rootPropagation } from './container-mounts.ts';
-import type { PodFiles } from './container-mounts.ts';
+import { containerMounts, hasTtyGroup, rootPropagation, type PodFiles } from './container-mounts.ts';
 import { containerResources } from './container-resources.ts';
-import { isInitialUserNamespace } from '../id-ranges.ts';
-import type { IdRange } from '../id-ranges.ts';
-import { inUserNamespace } from './pod-ids.ts';
-import type { PodIds } from './pod-ids.ts';
+import { isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
+import { inUserNamespace, type PodIds } from './pod-ids.ts';
 import type { ContainerDevices } from './host-devices.ts';
 import { defaultSeccompProfile } from './seccomp-profile.ts';
 import type { ImageConfig } from '../../images/manifest.ts';

@@ -1,6 +1,5 @@
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import { namespaceMode } from '../../cri/types.ts';
-import type { IdMapping, NamespaceOption } from '../../cri/types.ts';
+import { namespaceMode, type IdMapping, type NamespaceOption } from '../../cri/types.ts';
 
 /** The range of host UIDs and GIDs that a pod's user namespace maps to. Root in the pod is `first` on the host. */
 export interface PodIds {

@@ -1,5 +1,4 @@
-import { supplementalGroupsPolicy } from '../../cri/types.ts';
-import type { LinuxContainerSecurityContext } from '../../cri/types.ts';
+import { supplementalGroupsPolicy, type LinuxContainerSecurityContext } from '../../cri/types.ts';
 import type { OciUser } from './spec.ts';
 
 /** The image's /etc/passwd and /etc/group. */

@@ -1,5 +1,4 @@
-import { hasId } from '../id-ranges.ts';
-import type { IdRange } from '../id-ranges.ts';
+import { hasId, type IdRange } from '../id-ranges.ts';
 import type { OciUser } from './spec.ts';
 
 export interface AvailableUser {

@@ -1,8 +1,6 @@
-import { mkdir, open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { mkdir, open, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { rfc3339Micro } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { rfc3339Micro, type Clock } from '../../../base/clock.ts';
 
 export type OutputName = 'stdout' | 'stderr';
 

@@ -1,8 +1,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sleep } from '../../../base/clock.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { removeFolder } from '../../../base/files/remove-folder.ts';
-import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
@@ -27,11 +26,9 @@ import { killRemainingProcesses } from './container-processes.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
-import { SupervisedProcess } from './supervised-process.ts';
-import type { Ending, SupervisedOptions } from './supervised-process.ts';
+import { SupervisedProcess, type Ending, type SupervisedOptions } from './supervised-process.ts';
 import { makeTraversable } from '../passable-folder.ts';
-import { heldLimits, limitBundle, writeBundle } from './write-bundle.ts';
-import type { BundleFacts } from './write-bundle.ts';
+import { heldLimits, limitBundle, writeBundle, type BundleFacts } from './write-bundle.ts';
 
 export interface ContainerRecord extends ContainerFacts {
   config: ContainerConfig;

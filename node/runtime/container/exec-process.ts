@@ -9,8 +9,7 @@ import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../new-id.ts';
 import { killIfThere } from './container-processes.ts';
 import { type OciCommands, loggedError } from '../oci/oci-runtime.ts';
-import { setTerminalSize, terminalNameIn, withTerminal } from './terminal.ts';
-import type { TerminalSize } from './terminal.ts';
+import { setTerminalSize, terminalNameIn, withTerminal, type TerminalSize } from './terminal.ts';
 
 export interface ExecRequest {
   readonly commands: OciCommands;

@@ -3,8 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { startTimeout } from '../../../base/time/timeout.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { ExecSyncResponse } from '../../cri/types.ts';
-import { ExecProcess } from './exec-process.ts';
-import type { ExecRequest } from './exec-process.ts';
+import { ExecProcess, type ExecRequest } from './exec-process.ts';
 
 /** Output beyond this size is dropped, as in containerd. */
 const outputBytesMax = 16 * 1024 * 1024;

@@ -9,8 +9,7 @@ import { runProgram } from '../run-program.ts';
 import { waitForFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
 import { loggedError } from '../oci/oci-runtime.ts';
-import { setTerminalSize, withTerminal } from './terminal.ts';
-import type { TerminalSize } from './terminal.ts';
+import { setTerminalSize, withTerminal, type TerminalSize } from './terminal.ts';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 

@@ -12,8 +12,7 @@ import { access, chmod, constants, mkdir, readFile, readlink, stat, symlink, wri
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 import { isAtOrBelow, isBelow, mountsIn } from '../../namespaces/machine-mounts.ts';
-import { entriesOf } from './path-rules.ts';
-import type { PathRules } from './path-rules.ts';
+import { entriesOf, type PathRules } from './path-rules.ts';
 
 /**
  * True if the path is on a read-only mount. The container's mount must then be marked read-only too, or crun and newer

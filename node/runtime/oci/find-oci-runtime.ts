@@ -9,8 +9,7 @@ import { newId } from '../new-id.ts';
 import { hasReaperProgram, reaperProgram } from './reaper.ts';
 import { emptyContainer } from './empty-container.ts';
 import { Cgroups } from './cgroups.ts';
-import { OciCommands } from './oci-runtime.ts';
-import type { OciRuntime } from './oci-runtime.ts';
+import { OciCommands, type OciRuntime } from './oci-runtime.ts';
 
 const run = promisify(execFile);
 

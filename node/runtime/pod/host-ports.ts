@@ -1,13 +1,10 @@
-import { createSocket } from 'node:dgram';
-import type { RemoteInfo, Socket as DatagramSocket } from 'node:dgram';
+import { createSocket, type RemoteInfo, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createConnection, createServer, isIPv6 } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createConnection, createServer, isIPv6, type Server, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { FlowTable } from '../../../base/net/flow-table.ts';
 import { joinSockets } from '../../../base/net/join-sockets.ts';
-import { protocolNumber } from '../../cri/types.ts';
-import type { PortMapping } from '../../cri/types.ts';
+import { protocolNumber, type PortMapping } from '../../cri/types.ts';
 import { NetworkDialer } from './network-dialer.ts';
 
 type Dial = (port: number, host: string) => Promise<Socket>;

@@ -2,12 +2,10 @@ import { readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sysctlNamespace } from '../../../base/system/sysctl-namespace.ts';
-import { ownIds } from '../id-ranges.ts';
-import type { IdRange } from '../id-ranges.ts';
+import { ownIds, type IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
-import { makeOwnedNamespaces } from './user-namespace.ts';
+import { makeOwnedNamespaces, type PodNamespace } from './user-namespace.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
-import type { PodNamespace } from './user-namespace.ts';
 
 const flags: Readonly<Record<PodNamespace, string>> = { network: '--net', ipc: '--ipc' };
 

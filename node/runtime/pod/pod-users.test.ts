@@ -1,6 +1,5 @@
 import t from 'tap';
-import { howToGetIds, podRanges } from './pod-users.ts';
-import type { ExistingIds } from './pod-users.ts';
+import { howToGetIds, podRanges, type ExistingIds } from './pod-users.ts';
 
 const ids = (...counts: readonly number[]): ExistingIds => {
   let first = 0;

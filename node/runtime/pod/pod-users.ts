@@ -1,7 +1,6 @@
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { userNameIn } from '../../../base/system/user-name.ts';
-import { isInitialUserNamespace } from '../id-ranges.ts';
-import type { IdRange } from '../id-ranges.ts';
+import { isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
 
 /** Users and groups that exist in a user namespace. */

@@ -4,10 +4,8 @@ import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import { addressesOf } from '../../cri/messages.ts';
-import type { SandboxFacts } from '../../cri/messages.ts';
-import { namespaceMode, sandboxState } from '../../cri/types.ts';
-import type { PodSandboxConfig } from '../../cri/types.ts';
+import { addressesOf, type SandboxFacts } from '../../cri/messages.ts';
+import { namespaceMode, sandboxState, type PodSandboxConfig } from '../../cri/types.ts';
 import type { PodFiles } from '../bundle/container-mounts.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
@@ -19,10 +17,8 @@ import { podFilesIn, removeSharedMemory, writePodFiles } from './pod-files.ts';
 import { hasNamespaces, makeNamespaces, removeNamespaces } from './pod-namespaces.ts';
 import type { PodNamespace } from './user-namespace.ts';
 import type { PodNetwork } from './pod-network.ts';
-import { hasIds, howToGetIds } from './pod-users.ts';
-import type { ExistingIds } from './pod-users.ts';
-import { inUserNamespace, podIdsOf } from '../bundle/pod-ids.ts';
-import type { PodIds } from '../bundle/pod-ids.ts';
+import { hasIds, howToGetIds, type ExistingIds } from './pod-users.ts';
+import { inUserNamespace, podIdsOf, type PodIds } from '../bundle/pod-ids.ts';
 import { isReaperThere, startReaper } from './start-reaper.ts';
 
 export interface SandboxRecord extends SandboxFacts {

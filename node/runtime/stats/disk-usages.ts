@@ -1,6 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { diskUsages } from '../container/disk-usage.ts';
-import type { DiskUsage } from '../container/disk-usage.ts';
+import { diskUsages, type DiskUsage } from '../container/disk-usage.ts';
 
 /** How long a size stays cached, because counting the files of many containers takes CPU time. */
 const freshMs = 60_000;

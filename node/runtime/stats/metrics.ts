@@ -7,8 +7,7 @@ import type { OciContainerRuntime } from '../oci-container-runtime.ts';
 import { interfaceOf } from '../pod/pod-network.ts';
 import type { SandboxRecord } from '../pod/sandboxes.ts';
 import { type Reading, quantities } from '../oci/cgroup-reading.ts';
-import { containerMetrics, podMetrics } from './metric-table.ts';
-import type { ContainerFacts, MetricRow } from './metric-table.ts';
+import { containerMetrics, podMetrics, type ContainerFacts, type MetricRow } from './metric-table.ts';
 import { ProcessUsages } from './process-usages.ts';
 import type { Traffic } from '../pod/traffic.ts';
 

@@ -1,6 +1,5 @@
 import { Slices } from '../../../base/time/slices.ts';
-import { containerStatsMessage, nanoseconds, usageMessage } from '../../cri/messages.ts';
-import type { ProcessUsage } from '../../cri/messages.ts';
+import { containerStatsMessage, nanoseconds, usageMessage, type ProcessUsage } from '../../cri/messages.ts';
 import type { ContainerStats, InterfaceUsage, PodSandboxStats } from '../../cri/stats-types.ts';
 import type { ContainerRecord } from '../container/containers.ts';
 import type { OciContainerRuntime } from '../oci-container-runtime.ts';

@@ -3,8 +3,7 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { OutputListener, SupervisedProcess } from '../container/supervised-process.ts';
-import { followSizes, passInput } from './remote-command.ts';
-import type { CommandStreams } from './remote-command.ts';
+import { followSizes, passInput, type CommandStreams } from './remote-command.ts';
 import type { Duplex } from 'node:stream';
 
 /** A client that stops reading is disconnected after this time, because it blocks writes to the container's log. */

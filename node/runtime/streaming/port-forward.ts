@@ -4,8 +4,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { startTimeout } from '../../../base/time/timeout.ts';
 import { NetworkDialer } from '../pod/network-dialer.ts';
 import { passInput } from './remote-command.ts';
-import { serveSpdy } from './spdy-server.ts';
-import type { SpdyStream } from './spdy-server.ts';
+import { serveSpdy, type SpdyStream } from './spdy-server.ts';
 
 const loopback = ['127.0.0.1', '::1'];
 

@@ -1,5 +1,4 @@
-import { createInflate } from 'node:zlib';
-import type { Inflate } from 'node:zlib';
+import { createInflate, type Inflate } from 'node:zlib';
 import { lengthPrefixed } from '../../../base/http/spdy-frames.ts';
 
 const names =

@@ -1,5 +1,4 @@
-import { createServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -10,11 +9,9 @@ import { listenUnix } from '../../../base/net/unix-socket.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../../base/http/web-socket-server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { newId } from '../new-id.ts';
-import { endCommand, failureOf, plainStatus } from './remote-command.ts';
-import type { CommandStreams } from './remote-command.ts';
+import { endCommand, failureOf, plainStatus, type CommandStreams } from './remote-command.ts';
 import { channelStreams, channelsOf } from './web-socket-streams.ts';
-import { serveSpdy } from './spdy-server.ts';
-import type { SpdyStream } from './spdy-server.ts';
+import { serveSpdy, type SpdyStream } from './spdy-server.ts';
 
 /** How many unused streaming URLs may exist, and how long each stays valid. containerd has the same limits. */
 const openMax = 1_000;

@@ -1,5 +1,4 @@
-import { MemoryStorage } from '../index.ts';
-import type { RawNode } from '../index.ts';
+import { MemoryStorage, type RawNode } from '../index.ts';
 import type { ConfChange, ConfChangeSingle, ConfState, Message, NodeId } from '../types.ts';
 import { defaultMemberConfig, TestMember, type MemberConfig } from './member.ts';
 import { renderMessage, renderReady, renderStatus } from './render.ts';

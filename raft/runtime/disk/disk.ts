@@ -1,6 +1,5 @@
 import { constants, fdatasync, write } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, unlink } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rename, unlink, type FileHandle } from 'node:fs/promises';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import { lockRaftDir } from './raft-dir-lock.ts';
 import type { DataDirLock } from './data-dir-lock.ts';

@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Clock } from '../../../base/clock.ts';
-import { silentLog } from '../../../base/log.ts';
-import type { Log } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 

@@ -2,8 +2,7 @@ import type { NodeId, Ready, Term, ConfState } from '../../core/types.ts';
 import { ApplyWatch } from './apply-watch.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { LeaderHistory } from './leader-history.ts';
-import { RaftUnavailableError } from '../types.ts';
-import type { NodeStatus } from '../types.ts';
+import { RaftUnavailableError, type NodeStatus } from '../types.ts';
 import type { LeadershipHost } from './leadership-host.ts';
 
 /**

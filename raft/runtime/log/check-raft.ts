@@ -1,15 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
-import { silentLog } from '../../../base/log.ts';
-import type { Log } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import type { SnapshotMeta } from '../../core/types.ts';
 import { CorruptFileError, isAccessError } from '../disk/disk-error.ts';
-import { readOfflineLog, readOnlyDisk } from './offline-log.ts';
-import type { OfflineLog } from './offline-log.ts';
+import { readOfflineLog, readOnlyDisk, type OfflineLog } from './offline-log.ts';
 import { SnapshotStore } from './snapshot-store.ts';
-import { decodeJson } from '../wal/payload.ts';
-import type { WalMetadata } from '../wal/payload.ts';
+import { decodeJson, type WalMetadata } from '../wal/payload.ts';
 import { decodeSegmentHeader, readRecord, recordType, segmentHeaderBytes } from '../wal/record.ts';
 import { listSegments } from '../wal/segment-files.ts';
 

@@ -3,8 +3,7 @@ import type { Log } from '../../../base/log.ts';
 import type { LogIndex, SnapshotMeta } from '../../core/types.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { CorruptFileError, DiskError } from '../disk/disk-error.ts';
-import { systemDisk } from '../disk/disk.ts';
-import type { Disk, DiskFile } from '../disk/disk.ts';
+import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import { syncDir } from '../wal/segment-files.ts';
 
 /**

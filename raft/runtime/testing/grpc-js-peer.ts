@@ -1,7 +1,6 @@
 import * as grpc from '@grpc/grpc-js';
 import type { NodeId } from '../../core/types.ts';
-import { identityFields } from '../transport/peer-protocol.ts';
-import type { Identity, Lane } from '../transport/peer-protocol.ts';
+import { identityFields, type Identity, type Lane } from '../transport/peer-protocol.ts';
 
 // Connects with grpc-js, as a peer with another implementation of gRPC would.
 

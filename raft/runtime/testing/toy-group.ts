@@ -3,14 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/log.ts';
-import { silentLog } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import { freePort } from '../../../testing/ports.ts';
 import type { Message, NodeId } from '../../core/types.ts';
 import type { RaftMember } from '../member.ts';
 import { openRaftNode } from '../node.ts';
-import type { PeerAddress, RaftNodeOptions } from '../types.ts';
-import { RaftUnavailableError } from '../types.ts';
+import { RaftUnavailableError, type PeerAddress, type RaftNodeOptions } from '../types.ts';
 import type { DiskFault } from '../wal/wal.ts';
 import { ToyMachine } from './toy-machine.ts';
 

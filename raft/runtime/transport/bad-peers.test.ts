@@ -1,8 +1,7 @@
 import * as grpc from '@grpc/grpc-js';
 import { pack } from 'msgpackr';
 import t from 'tap';
-import { silentLog } from '../../../base/log.ts';
-import type { Log } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
 import { definedFields } from '../testing/defined-fields.ts';
 import { encodeMessages } from './message-codec.ts';

@@ -1,14 +1,12 @@
 import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
-import { grpcCode } from '../../../wire/grpc/server.ts';
-import type { GrpcCode } from '../../../wire/grpc/server.ts';
+import { grpcCode, type GrpcCode } from '../../../wire/grpc/server.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { Message } from '../../core/types.ts';
 import type { PeerAddress, TlsFiles } from '../types.ts';
 import { encodeMessages, messageBytes } from './message-codec.ts';
 import { dialUrl } from './dial-url.ts';
-import { answerBytesMax, identityFields, messagesPath } from './peer-protocol.ts';
-import type { Identity, Lane } from './peer-protocol.ts';
+import { answerBytesMax, identityFields, messagesPath, type Identity, type Lane } from './peer-protocol.ts';
 
 /** The maximum size of each send queue to a peer. We drop messages that do not fit, which Raft tolerates. */
 const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 1024 * 1024, bulk: 64 * 1024 * 1024 };

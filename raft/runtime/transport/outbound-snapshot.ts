@@ -1,6 +1,5 @@
 import { systemClock } from '../../../base/clock.ts';
-import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
-import type { GrpcStreamTarget } from '../../../wire/grpc/frames/grpc-stream.ts';
+import { GrpcStream, type GrpcStreamTarget } from '../../../wire/grpc/frames/grpc-stream.ts';
 import { grpcCode } from '../../../wire/grpc/server.ts';
 
 /** We abort a snapshot that makes no progress for this long. */

@@ -1,5 +1,4 @@
-import type { CallContext, MessageCodec } from '../../../wire/grpc/server.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type CallContext, type MessageCodec } from '../../../wire/grpc/server.ts';
 import type { Message, MessageType, NodeId } from '../../core/types.ts';
 
 /** Raft messages flow only from the member that opened the stream. The peer accepts it with one empty message. */

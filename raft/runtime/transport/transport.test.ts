@@ -1,17 +1,14 @@
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import t from 'tap';
 import { freePort } from '../../../testing/ports.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { silentLog } from '../../../base/log.ts';
-import type { Log } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
 import { definedFields } from '../testing/defined-fields.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { decodeMessages, encodeMessages } from './message-codec.ts';
-import { Transport } from './transport.ts';
-import type { TransportEvents, TransportOptions } from './transport.ts';
+import { Transport, type TransportEvents, type TransportOptions } from './transport.ts';
 
 type Teardown = { teardown(fn: () => unknown): unknown };
 const confState = { voters: ['a', 'b'], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };

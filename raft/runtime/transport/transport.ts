@@ -1,7 +1,6 @@
 import { serveGrpc } from '../../../wire/grpc/frames/grpc-server.ts';
 import type { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import type { GrpcServer, Method, ServerStream } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type GrpcServer, type Method, type ServerStream } from '../../../wire/grpc/server.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';

@@ -1,24 +1,17 @@
 import { dirname } from 'node:path';
-import { systemClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { systemRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { systemRandom, type Random } from '../../../base/random.ts';
 import type { HardState } from '../../core/types.ts';
 import { CorruptFileError, DiskError, WrongDataDirError } from '../disk/disk-error.ts';
-import { systemDisk } from '../disk/disk.ts';
-import type { Disk, DiskFile } from '../disk/disk.ts';
+import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import type { ReachFaultPoint } from '../fault-point.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';
-import { decodeSegmentHeader, walFormatVersion } from './record.ts';
-import type { SegmentHeader } from './record.ts';
-import { WalReplay } from './replay.ts';
-import type { WalState } from './replay.ts';
-import { listSegments, syncDir } from './segment-files.ts';
-import type { SegmentName } from './segment-files.ts';
+import { decodeSegmentHeader, walFormatVersion, type SegmentHeader } from './record.ts';
+import { WalReplay, type WalState } from './replay.ts';
+import { listSegments, syncDir, type SegmentName } from './segment-files.ts';
 import { faultText, scanSegment } from './segment-scan.ts';
-import { createSegment, defaultSegmentBytes, Wal } from './wal.ts';
-import type { DiskFault, WalOptions } from './wal.ts';
+import { createSegment, defaultSegmentBytes, Wal, type DiskFault, type WalOptions } from './wal.ts';
 
 export interface OpenWalOptions {
   readonly dir: string;

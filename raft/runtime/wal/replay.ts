@@ -1,9 +1,7 @@
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
 import { CorruptFileError, WrongDataDirError } from '../disk/disk-error.ts';
-import { decodeEntries, decodeHardState, decodeJson } from './payload.ts';
-import type { SnapshotMark, WalMetadata } from './payload.ts';
-import { recordType } from './record.ts';
-import type { ReadRecord } from './record.ts';
+import { decodeEntries, decodeHardState, decodeJson, type SnapshotMark, type WalMetadata } from './payload.ts';
+import { recordType, type ReadRecord } from './record.ts';
 
 /** The state of a log after reading all its records. */
 export interface WalState {

@@ -6,11 +6,9 @@ import type { Entry, HardState, LogIndex } from '../../core/types.ts';
 import { DiskError } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import type { RaftFaultPoint, ReachFaultPoint } from '../fault-point.ts';
-import { writeEntries, writeHardState, writeJson } from './payload.ts';
-import type { SnapshotMark, WalMetadata } from './payload.ts';
+import { writeEntries, writeHardState, writeJson, type SnapshotMark, type WalMetadata } from './payload.ts';
 import { encodeSegmentHeader, RecordWriter, walFormatVersion } from './record.ts';
-import { createDurably, segmentFile, syncDir } from './segment-files.ts';
-import type { SegmentName } from './segment-files.ts';
+import { createDurably, segmentFile, syncDir, type SegmentName } from './segment-files.ts';
 
 export const defaultSegmentBytes = 16 * 1024 * 1024;
 /** Queued writes are batched up to about this size, so that the first caller in a batch does not wait long. */

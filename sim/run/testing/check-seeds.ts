@@ -1,8 +1,6 @@
 import type { Test } from 'tap';
-import { addAll } from '../stats.ts';
-import type { Counts } from '../stats.ts';
-import { resultsOf } from './sim-program.ts';
-import type { Sim } from './sim-program.ts';
+import { addAll, type Counts } from '../stats.ts';
+import { resultsOf, type Sim } from './sim-program.ts';
 
 const secondsPerSeed = 20;
 

@@ -1,7 +1,6 @@
 import type { CallContext } from '../../../wire/grpc/server.ts';
 import { Access } from '../../auth/access.ts';
-import { AuthError, nobody } from '../../auth/types.ts';
-import type { AuthInfo } from '../../auth/types.ts';
+import { AuthError, nobody, type AuthInfo } from '../../auth/types.ts';
 import type { LooseCommand } from '../state-machine/command.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import type { AccessRule } from './access-rules.ts';

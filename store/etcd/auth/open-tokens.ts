@@ -1,7 +1,6 @@
 import { AuthError } from '../../auth/types.ts';
 import { JwtTokens, jwtOptionNames, readJwtOptions } from './jwt-tokens.ts';
-import { SimpleTokens } from './simple-tokens.ts';
-import type { SimpleTokensOptions } from './simple-tokens.ts';
+import { SimpleTokens, type SimpleTokensOptions } from './simple-tokens.ts';
 import type { TokenProvider } from './token-provider.ts';
 
 const noTokens: TokenProvider = {

@@ -1,6 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { randomSecret } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { randomSecret, type Random } from '../../../base/random.ts';
 import type { AuthInfo } from '../../auth/types.ts';
 import type { Authenticated } from '../state-machine/apply-auth.ts';
 import type { TokenProvider } from './token-provider.ts';

@@ -7,8 +7,7 @@ import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BoltFile } from '../../bolt/bolt-file.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
 import { BoltFileError } from '../../bolt/page-source.ts';
-import { bucketName, decodeRevision, metaName } from './backup-schema.ts';
-import type { EtcdRevision } from './backup-schema.ts';
+import { bucketName, decodeRevision, metaName, type EtcdRevision } from './backup-schema.ts';
 import { etcd } from '../state-machine/command.ts';
 
 /** The backup is unusable. The message names the file and, if possible, the location in it. */

@@ -2,8 +2,7 @@ import * as grpc from '@grpc/grpc-js';
 import { namedLocalhost } from '../../../wire/grpc/grpc-js-client.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
-import { loadProto } from '../../../wire/proto/load.ts';
-import type { ProtoMethod } from '../../../wire/proto/load.ts';
+import { loadProto, type ProtoMethod } from '../../../wire/proto/load.ts';
 
 const { methods } = loadProto(etcdProto);
 

@@ -2,8 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { noSink } from '../state-machine/apply-entry.ts';
-import { compare, judge } from './verdict.ts';
-import type { Verdict } from './verdict.ts';
+import { compare, judge, type Verdict } from './verdict.ts';
 
 const at = (id: string, hash: number, revision = 5, compactRevision = 2) => ({ id, hash, revision, compactRevision });
 

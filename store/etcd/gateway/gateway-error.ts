@@ -1,7 +1,6 @@
 import { JsonSyntaxError, JsonTooLongError } from '../../../base/text/json-splitter.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import type { GrpcCode, HttpAnswer } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type GrpcCode, type HttpAnswer } from '../../../wire/grpc/server.ts';
 import { FromJsonError } from '../../../wire/proto/from-json.ts';
 
 export interface GatewayStatus {

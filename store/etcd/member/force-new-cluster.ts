@@ -9,8 +9,7 @@ import { LevelBackend } from '../../backend/level-backend.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { type MemberChange, toConfChange } from '../state-machine/member-change.ts';
 import { removedKey } from '../state-machine/records.ts';
-import { readLockedSurvivor } from './survivor.ts';
-import type { Survivor } from './survivor.ts';
+import { readLockedSurvivor, type Survivor } from './survivor.ts';
 
 const leaveJoint: ConfChange = { transition: 'auto', changes: [], data: new Uint8Array(0) };
 

@@ -7,8 +7,7 @@ import type {
   AuthUserListResponse,
 } from '../../../wire/proto/etcd-auth-types.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
-import { silentLog } from '../../../base/log.ts';
-import type { Log } from '../../../base/log.ts';
+import { silentLog, type Log } from '../../../base/log.ts';
 import { forceNewCluster } from '../member/member.ts';
 import { bytes, text } from '../testing/test-client.ts';
 import { eventually } from '../../../testing/eventually.ts';

@@ -12,8 +12,7 @@ import type {
 } from '../../../wire/proto/etcd-auth-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import type { Access } from '../../auth/access.ts';
-import { AuthError } from '../../auth/types.ts';
-import type { AuthInfo } from '../../auth/types.ts';
+import { AuthError, type AuthInfo } from '../../auth/types.ts';
 import { unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';
 import type { Authenticated } from '../state-machine/apply-auth.ts';

@@ -9,8 +9,7 @@ import { etcdError } from '../state-machine/errors.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { streaming, unlessLeaderLost } from './service.ts';
 import type { Outlet, Watcher, WatchOutlet } from '../watches/watch-hub.ts';
-import { watchAnswerCodec, WatchResponseEncoder } from './watch-response.ts';
-import type { WatchAnswer } from './watch-response.ts';
+import { watchAnswerCodec, WatchResponseEncoder, type WatchAnswer } from './watch-response.ts';
 
 type Stream = ServerStream<WatchRequest, WatchAnswer>;
 

@@ -1,11 +1,10 @@
 import { Access } from '../../auth/access.ts';
 import type { AuthStore } from '../../auth/auth-store.ts';
 import { AuthError } from '../../auth/types.ts';
-import type { ApplyContext } from './apply-context.ts';
+import type { ApplyContext, AuthEvent } from './apply-context.ts';
 import type { SignedCommand } from './command.ts';
 import type { StoreState } from './store-state.ts';
 import type { AuthCommand, Authenticate } from './auth-command.ts';
-import type { AuthEvent } from './apply-context.ts';
 
 /** The result of applying an Authenticate command. */
 export interface Authenticated {

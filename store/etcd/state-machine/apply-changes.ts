@@ -1,11 +1,9 @@
 import type { Backend, WriteOp } from '../../backend/backend.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
 import { applyCommand } from './apply.ts';
-import type { LooseCommand } from './command.ts';
-import { commandCodec } from './command.ts';
+import { commandCodec, type LooseCommand } from './command.ts';
 import { jsonValue, leaseKey, leaseValue, metaKey, recordKey } from './records.ts';
-import { loadState } from './store-state.ts';
-import type { MetaRecord } from './store-state.ts';
+import { loadState, type MetaRecord } from './store-state.ts';
 import { noObserver } from './apply-entry.ts';
 
 export interface Applied {

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { applyChange, changeFault, fromConfChange, toConfChange } from './member-change.ts';
-import type { MemberChange } from './member-change.ts';
+import { applyChange, changeFault, fromConfChange, toConfChange, type MemberChange } from './member-change.ts';
 
 const record = (url: string, learner = false) => ({
   name: url,

@@ -7,8 +7,7 @@ import type { BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
 import { RecordLog } from '../../mvcc/record-log.ts';
-import { commandCodec, entryCodec } from './command.ts';
-import type { LooseCommand } from './command.ts';
+import { commandCodec, entryCodec, type LooseCommand } from './command.ts';
 import { StoreMachine } from './store-machine.ts';
 import { type MachineListener, type Outcome, noListener } from './machine-listener.ts';
 

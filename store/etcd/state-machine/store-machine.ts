@@ -15,8 +15,7 @@ import type { MachineListener } from './machine-listener.ts';
 import { authRecord } from './auth-records.ts';
 import { entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
-import { applyChange, changeFault, fromConfChange } from './member-change.ts';
-import type { ProposedChange } from './member-change.ts';
+import { applyChange, changeFault, fromConfChange, type ProposedChange } from './member-change.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import {
   indexKey,

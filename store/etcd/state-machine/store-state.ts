@@ -16,8 +16,7 @@ import {
   recordRange,
   subOf,
 } from './records.ts';
-import { Sessions } from './sessions.ts';
-import type { SessionRecord } from './sessions.ts';
+import { Sessions, type SessionRecord } from './sessions.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 
 /** The replicated state. */

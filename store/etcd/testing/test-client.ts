@@ -2,8 +2,7 @@
 import type { ChannelCredentials, ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
 import type { LeaseKeepAliveResponse, WatchRequest, WatchResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { EtcdCalls } from '../client/etcd-calls.ts';
-import type { Fields, StartedCall } from '../client/etcd-calls.ts';
+import { EtcdCalls, type Fields, type StartedCall } from '../client/etcd-calls.ts';
 import { within } from '../../../testing/within.ts';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

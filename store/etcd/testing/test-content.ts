@@ -1,7 +1,6 @@
 /** For tests: fills a store with sample data of all kinds, and reads back everything that a client can see. */
 import type { LeaseLeasesResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
-import { bytes, text } from './test-client.ts';
-import type { TestClient } from './test-client.ts';
+import { bytes, text, type TestClient } from './test-client.ts';
 
 export const zero = new Uint8Array(1);
 

@@ -1,7 +1,6 @@
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { compareHolds } from '../../mvcc/compare.ts';
-import { inRange, keyName, keyRange } from '../../mvcc/key-name.ts';
-import type { KeyName } from '../../mvcc/key-name.ts';
+import { inRange, keyName, keyRange, type KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { KeyValue } from '../../mvcc/types.ts';
 

@@ -1,11 +1,9 @@
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import type { KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
-import { findAnchors } from './anchors.ts';
-import type { Anchor } from './anchors.ts';
+import { findAnchors, type Anchor } from './anchors.ts';
 import type { Expected } from './expected-changes.ts';
-import { changesSameKeys, differenceFrom, expectedOf } from './write-effects.ts';
-import type { Write } from './write-effects.ts';
+import { changesSameKeys, differenceFrom, expectedOf, type Write } from './write-effects.ts';
 
 /**
  * Matches the entries of a Raft log to the revisions that they created. The log's start revision is unknown.

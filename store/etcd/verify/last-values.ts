@@ -1,6 +1,5 @@
 import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
-import { inRange, keyName, keyRange } from '../../mvcc/key-name.ts';
-import type { KeyName } from '../../mvcc/key-name.ts';
+import { inRange, keyName, keyRange, type KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { Write } from './write-effects.ts';
 

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import type { Entry } from '../../../raft/core/types.ts';
 import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
@@ -19,8 +18,7 @@ import {
 import { loadState } from '../state-machine/store-state.ts';
 import { applyEntry } from '../state-machine/apply-entry.ts';
 import { authKey } from '../state-machine/auth-records.ts';
-import { compareLogAndStore } from './log-against-store.ts';
-import type { Comparison } from './log-against-store.ts';
+import { compareLogAndStore, type Comparison } from './log-against-store.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 const identity = { memberId: 'a', clusterId: 'c', joined: [] };

@@ -1,8 +1,7 @@
 import type { NewRecord } from '../../mvcc/types.ts';
 import { parseRecord } from '../state-machine/records.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
-import { Faults } from './fault.ts';
-import type { Fault } from './fault.ts';
+import { Faults, type Fault } from './fault.ts';
 
 const keyBytes = 13;
 

@@ -1,8 +1,7 @@
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { findAnchors } from './anchors.ts';
 import { compareLastValues } from './last-values.ts';
-import { differenceFrom, expectedOf } from './write-effects.ts';
-import type { Write } from './write-effects.ts';
+import { differenceFrom, expectedOf, type Write } from './write-effects.ts';
 
 /**
  * How many "coincidences" we allow when matching the log's writes to revisions; a real log has only a few. A

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { counted } from '../../../base/text/counted.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
-import { checkRaft } from '../../../raft/runtime/log/check-raft.ts';
-import type { RaftReport } from '../../../raft/runtime/log/check-raft.ts';
+import { checkRaft, type RaftReport } from '../../../raft/runtime/log/check-raft.ts';
 import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { decodeImage } from '../../backend/image.ts';
 import type { Identity } from '../state-machine/identity.ts';
@@ -11,8 +10,7 @@ import { checkDataVersion } from '../state-machine/data-version.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import type { Fault } from './fault.ts';
 import { compareLogAndStore } from './log-against-store.ts';
-import { verifyStore } from './verify-store.ts';
-import type { StoreReport } from './verify-store.ts';
+import { verifyStore, type StoreReport } from './verify-store.ts';
 
 export interface VerifyReport {
   readonly directory: string;

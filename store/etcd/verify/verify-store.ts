@@ -18,8 +18,7 @@ import {
 } from '../state-machine/records.ts';
 import { type MetaRecord, type StoreState, loadState } from '../state-machine/store-state.ts';
 import { noSink } from '../state-machine/apply-entry.ts';
-import { Faults } from './fault.ts';
-import type { Fault } from './fault.ts';
+import { Faults, type Fault } from './fault.ts';
 import { RecordCheck } from './record-check.ts';
 
 export interface StoreReport {

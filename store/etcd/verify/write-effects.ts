@@ -1,7 +1,6 @@
 import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
-import { expectedChanges } from './expected-changes.ts';
-import type { Expected } from './expected-changes.ts';
+import { expectedChanges, type Expected } from './expected-changes.ts';
 
 /** A write in the log. */
 export interface Write {

@@ -5,8 +5,7 @@ import { nextTurn } from '../../../base/time/slices.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
-import { WatchHub } from './watch-hub.ts';
-import type { Watcher, WatchOutlet } from './watch-hub.ts';
+import { WatchHub, type Watcher, type WatchOutlet } from './watch-hub.ts';
 
 const b = keyBytes;
 /**

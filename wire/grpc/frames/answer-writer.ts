@@ -1,8 +1,7 @@
 import type { Socket } from 'node:net';
 import { frameFlag, frameType } from '../../http2/frame.ts';
 import { answerBlock } from '../../http2/hpack.ts';
-import { grpcCode } from '../server.ts';
-import type { GrpcCode } from '../server.ts';
+import { grpcCode, type GrpcCode } from '../server.ts';
 import type { Call } from './call.ts';
 import type { PlainHead } from './plain-http.ts';
 import { MessageWriter } from './message-writer.ts';

@@ -1,7 +1,6 @@
 import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 import type { HeaderFields } from '../../http2/hpack.ts';
-import { grpcCode } from '../server.ts';
-import type { GrpcCode } from '../server.ts';
+import { grpcCode, type GrpcCode } from '../server.ts';
 import { fieldOf } from '../../http2/request-head.ts';
 
 /** How a server ends a call. */

@@ -1,7 +1,5 @@
-import { requestBlock } from '../../http2/hpack.ts';
-import type { HeaderFields } from '../../http2/hpack.ts';
-import { fieldOf, requestHead } from '../../http2/request-head.ts';
-import type { RequestHead } from '../../http2/request-head.ts';
+import { requestBlock, type HeaderFields } from '../../http2/hpack.ts';
+import { fieldOf, requestHead, type RequestHead } from '../../http2/request-head.ts';
 
 /** The parsed request headers of a call. */
 export interface CallHead extends RequestHead {

@@ -1,10 +1,8 @@
 import type { HeaderFields } from '../../http2/hpack.ts';
 import { fieldOf } from '../../http2/request-head.ts';
 import { SendingStream } from '../../http2/sending-stream.ts';
-import { GrpcError, grpcCode } from '../server.ts';
-import type { GrpcCode, Method, ServerStream } from '../server.ts';
-import { MessageAssembler, PartsAssembler } from './message-assembler.ts';
-import type { RequestAssembler } from './message-assembler.ts';
+import { GrpcError, grpcCode, type GrpcCode, type Method, type ServerStream } from '../server.ts';
+import { MessageAssembler, PartsAssembler, type RequestAssembler } from './message-assembler.ts';
 import { MessageQueue } from './message-queue.ts';
 import type { CallHead } from './call-head.ts';
 import { streamWindow } from './call-settings.ts';

@@ -3,16 +3,13 @@ import { errorCode, StreamError } from '../../http2/frame.ts';
 import type { DecodedBlock } from '../../http2/head-cache.ts';
 import type { HeaderFields } from '../../http2/hpack.ts';
 import { checkTrailers } from '../../http2/request-head.ts';
-import { GrpcError, grpcCode } from '../server.ts';
-import type { GrpcCode, HttpHandler, Method } from '../server.ts';
+import { GrpcError, grpcCode, type GrpcCode, type HttpHandler, type Method } from '../server.ts';
 import type { AnswerWriter } from './answer-writer.ts';
-import { Call, decoded } from './call.ts';
-import type { CallOutlet } from './call.ts';
+import { Call, decoded, type CallOutlet } from './call.ts';
 import type { CallHead } from './call-head.ts';
 import { streamWindow } from './call-settings.ts';
 import { wholeMessage } from './message-assembler.ts';
-import { plainMethod } from './plain-http.ts';
-import type { PlainHead } from './plain-http.ts';
+import { plainMethod, type PlainHead } from './plain-http.ts';
 
 /** The maximum total size of partly received messages on one connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;

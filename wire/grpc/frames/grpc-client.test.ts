@@ -1,7 +1,5 @@
-import { createServer as createHttp2Server } from 'node:http2';
-import type { Http2Server, ServerHttp2Stream } from 'node:http2';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { createServer as createHttp2Server, type Http2Server, type ServerHttp2Stream } from 'node:http2';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';

@@ -1,8 +1,7 @@
 import { systemClock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { CallerStream, StreamListener } from '../in-process.ts';
-import { grpcCode } from '../server.ts';
-import type { GrpcError } from '../server.ts';
+import { grpcCode, type GrpcError } from '../server.ts';
 import type { ClientTls } from '../tls.ts';
 import { callBlock } from './call-head.ts';
 import { CallError, ClientConnection } from './client-connection.ts';

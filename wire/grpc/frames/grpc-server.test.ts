@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import http2 from 'node:http2';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';

@@ -10,12 +10,10 @@ import { handshakeMs, PortMux } from '../port-mux.ts';
 import type { ConnectionLimits, GrpcServer, GrpcServerOptions, HttpHandler, Method, Traffic } from '../server.ts';
 import { AnswerWriter } from './answer-writer.ts';
 import type { Call } from './call.ts';
-import { callHead } from './call-head.ts';
-import type { CallHead } from './call-head.ts';
+import { callHead, type CallHead } from './call-head.ts';
 import { concurrentCallsMax, headerListBytesMax, streamWindow } from './call-settings.ts';
 import { CallTable } from './calls.ts';
-import { KeepAlive } from './keep-alive.ts';
-import type { KeepAliveLimits } from './keep-alive.ts';
+import { KeepAlive, type KeepAliveLimits } from './keep-alive.ts';
 
 /** The longest interval between checks that a connection's client is alive and reads its responses. */
 const checkIntervalMsMax = 2_000;

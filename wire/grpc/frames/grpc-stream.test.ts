@@ -1,9 +1,7 @@
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
-import { GrpcError, grpcCode } from '../server.ts';
-import type { StreamHandler } from '../server.ts';
+import { GrpcError, grpcCode, type StreamHandler } from '../server.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { GrpcStream } from './grpc-stream.ts';
 

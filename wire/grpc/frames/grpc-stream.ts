@@ -1,8 +1,6 @@
 import { systemClock } from '../../../base/clock.ts';
-import { grpcCode } from '../server.ts';
-import type { GrpcCode, GrpcError } from '../server.ts';
-import { clientTls } from '../tls.ts';
-import type { TlsSettings } from '../tls.ts';
+import { grpcCode, type GrpcCode, type GrpcError } from '../server.ts';
+import { clientTls, type TlsSettings } from '../tls.ts';
 import { callBlock } from './call-head.ts';
 import type { ClientCall } from './client-call.ts';
 import { ClientConnection } from './client-connection.ts';

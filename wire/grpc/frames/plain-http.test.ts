@@ -1,5 +1,4 @@
-import { request as httpRequest } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
 import http2 from 'node:http2';
 import type { Readable } from 'node:stream';
 import t from 'tap';

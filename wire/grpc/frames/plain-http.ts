@@ -1,8 +1,7 @@
 import type { HeaderFields } from '../../http2/hpack.ts';
-import type { RequestHead } from '../../http2/request-head.ts';
 import { answerOf } from '../http-answer.ts';
 import type { HttpAnswer, HttpHandler, Method, ServerStream } from '../server.ts';
-import { fieldOf } from '../../http2/request-head.ts';
+import { fieldOf, type RequestHead } from '../../http2/request-head.ts';
 
 export type PlainHead = Pick<HttpAnswer, 'status' | 'headers'>;
 

@@ -1,5 +1,4 @@
-import { GrpcError, grpcCode } from '../server.ts';
-import type { HttpRequest } from '../server.ts';
+import { GrpcError, grpcCode, type HttpRequest } from '../server.ts';
 
 /**
  * Returns a request's whole body.

@@ -3,8 +3,7 @@ import type { HorizontalPodAutoscaler, MetricSpec } from '../../../../api/types/
 import type { Pod } from '../../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../../base/time/rfc3339.ts';
 import type { FetchedMetric } from '../fetched-metric.ts';
-import { newHistory } from '../history.ts';
-import type { History } from '../history.ts';
+import { newHistory, type History } from '../history.ts';
 import type { AutoscalerView } from '../plan.ts';
 import type { Sample } from '../pod-groups.ts';
 import { autoscalerDefaults } from '../settings.ts';

@@ -1,6 +1,5 @@
 import { GrpcJsClient } from '../../../../wire/grpc/grpc-js-client.ts';
-import { csiMethod } from './csi-proto.ts';
-import type { CsiCalls } from './csi-proto.ts';
+import { csiMethod, type CsiCalls } from './csi-proto.ts';
 
 /** Long enough for drivers to format and mount a disk. */
 const driverTimeoutMs = 120_000;

@@ -1,10 +1,8 @@
 import type { CSIPersistentVolumeSource, PersistentVolumeClaim, Pod } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../../api/types/storage-v1.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
-import { secretData } from '../../sources/pod-sources.ts';
-import type { PodSources } from '../../sources/pod-sources.ts';
-import { accessMode, nodeCapability } from './csi-proto.ts';
-import type { VolumeCapability } from './csi-proto.ts';
+import { secretData, type PodSources } from '../../sources/pod-sources.ts';
+import { accessMode, nodeCapability, type VolumeCapability } from './csi-proto.ts';
 
 /** A volume that a pod needs from a CSI driver: a PersistentVolume or an inline volume. */
 export interface WantedVolume {

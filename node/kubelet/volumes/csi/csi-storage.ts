@@ -1,8 +1,6 @@
 import type { EventRecorder } from '../../../../client/events.ts';
-import { CsiDrivers } from './csi-drivers.ts';
-import type { CsiDriversOptions } from './csi-drivers.ts';
-import { CsiVolumes } from './csi-volumes.ts';
-import type { CsiVolumesOptions } from './csi-volumes.ts';
+import { CsiDrivers, type CsiDriversOptions } from './csi-drivers.ts';
+import { CsiVolumes, type CsiVolumesOptions } from './csi-volumes.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
 
 /** Manages the CSI drivers of a node and their volumes. */

@@ -17,8 +17,7 @@ import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
 import { expandVolume } from '../expansion.ts';
 import { nodeCapability } from './csi-proto.ts';
-import { capabilityOf, podContext, secretsOf, takesGroup } from './csi-request.ts';
-import type { WantedVolume } from './csi-request.ts';
+import { capabilityOf, podContext, secretsOf, takesGroup, type WantedVolume } from './csi-request.ts';
 
 export interface CsiVolumesOptions {
   readonly client: KubeClient;

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { serveGrpc } from '../../../../../wire/grpc/frames/grpc-server.ts';
 import type { Method } from '../../../../../wire/grpc/server.ts';
-import { csiMethod } from '../csi-proto.ts';
-import type { CsiCalls } from '../csi-proto.ts';
+import { csiMethod, type CsiCalls } from '../csi-proto.ts';
 
 const run = promisify(execFile);
 
