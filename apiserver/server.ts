@@ -156,9 +156,7 @@ type PresenceParts = Pick<ServiceDependencies, 'client' | 'storages' | 'objects'
 };
 type Presence = Pick<ServerPresence, 'start' | 'stop'>;
 
-/**
- * Publishes this server's address and, with the feature StorageVersionAPI, the versions in which it stores objects.
- */
+/** Publishes this server's address and, with the feature StorageVersionAPI, the versions in which it stores objects. */
 function createPresence(parts: PresenceParts, host: string, port: number): Presence {
   const { client, storages, objects, ranges, options, log, enables } = parts;
   const presence = new ServerPresence({

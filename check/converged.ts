@@ -9,9 +9,7 @@ export interface LivenessLimits {
   readonly answerMax?: number;
 }
 
-/**
- * Checks that all members end at the same revision, and that those with equal compact revisions have equal hashes.
- */
+/** Checks that all members end at the same revision, and that those with equal compact revisions have equal hashes. */
 export function checkConverged(members: readonly MemberState[], findings: Findings): void {
   const [first, ...others] = [...members].sort((a, b) => b.revision - a.revision);
   if (first === undefined) return;

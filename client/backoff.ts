@@ -5,9 +5,7 @@ export interface BackoffOptions {
   readonly maxMs: number;
 }
 
-/**
- * An exponential backoff. Half of each delay is random, so that clients that failed together do not retry together.
- */
+/** An exponential backoff. Half of each delay is random, so that clients that failed together do not retry together. */
 export class Backoff {
   readonly #options: BackoffOptions;
   readonly #random: Random;

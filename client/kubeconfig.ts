@@ -137,9 +137,7 @@ export function parseKubeconfig(text: string, path: string, contextName?: string
   return connectionOf(kubeconfigIn(text, path), path, contextName);
 }
 
-/**
- * Returns a context's connection settings. Refuses exec and auth-provider unless `allowsPrograms`.
- */
+/** Returns a context's connection settings. Refuses exec and auth-provider unless `allowsPrograms`. */
 export function connectionOf(
   config: Kubeconfig,
   path: string,

@@ -46,9 +46,7 @@ const jitterFactor = 1.2;
  * take over anyway, and because a release hangs if the store has no quorum, as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
-/**
- * The limit up to which `#durationFactor` extends a lease (client-go's default). A longer configured lease is kept.
- */
+/** The limit up to which `#durationFactor` extends a lease (client-go's default). A longer configured lease is kept. */
 const durationMsMax = 15_000;
 /** `#durationFactor` is multiplied by this after each renewal that takes less than half of `renewDeadlineMs` */
 const durationFactorDecay = 0.95;

@@ -23,9 +23,7 @@ export interface Follower<T> {
   page(list: KubeList<T>): boolean | Promise<boolean>;
   complete?(resourceVersion: string): void | Promise<void>;
   event(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void | Promise<void>;
-  /**
-   * A list or watch has failed. Throw to end `run`, or return the retry delay in ms (undefined: use backoff).
-   */
+  /** A list or watch has failed. Throw to end `run`, or return the retry delay in ms (undefined: use backoff). */
   failed?(error: unknown): number | undefined | Promise<number | undefined>;
 }
 

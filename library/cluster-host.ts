@@ -14,9 +14,7 @@ interface Waiting {
 const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
-/**
- * Reads from the log why the cluster exited. The log may be missing: a temporary cluster deletes its folder.
- */
+/** Reads from the log why the cluster exited. The log may be missing: a temporary cluster deletes its folder. */
 function exitReasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
   return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';

@@ -123,9 +123,7 @@ export interface ScaleOptions {
 export interface ReplicatedCluster extends RunningCluster {
   /** Kills the leader replica, as a power cut would. Resolves with its name, for `start()`. */
   killLeader(): Promise<string>;
-  /**
-   * Freezes a component such as `replica-2`, by default the leader. Resolves with its name, for `resume()`.
-   */
+  /** Freezes a component such as `replica-2`, by default the leader. Resolves with its name, for `resume()`. */
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**

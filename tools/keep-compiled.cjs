@@ -27,9 +27,7 @@ function keepComponents(program, compiled, args, endsWith = 0) {
   evaluate(compiled.script, program);
 }
 
-/**
- * Saves two code caches: one for CLI commands, before any code runs, and one for components, after they load.
- */
+/** Saves two code caches: one for CLI commands, before any code runs, and one for components, after they load. */
 function keepBoth(program, command) {
   const compiled = compile(program);
   keep(program, compiled, 'commands');

@@ -1,6 +1,4 @@
-/**
- * Checks that imports between folders follow layer-table.ts, and form no cycles. Run: npm run ok layers
- */
+/** Checks that imports between folders follow layer-table.ts, and form no cycles. Run: npm run ok layers */
 import { readFileSync } from 'node:fs';
 import { fileCycles, folderCycles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
 import { clusterEntries, mayImport, pure, rooms, unshipped } from './layer-table.ts';

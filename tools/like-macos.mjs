@@ -7,9 +7,7 @@ import { join } from 'node:path';
 
 const require = createRequire(import.meta.url);
 
-/**
- * The programs that macOS ships, plus tools that a user would install. `tar` is omitted: macOS has no GNU tar.
- */
+/** The programs that macOS ships, plus tools that a user would install. `tar` is omitted: macOS has no GNU tar. */
 const programs = `awk base64 basename bash cat chmod cp curl cut date dirname du echo env false find git grep head
   hostname id kill ln ls lsof mkdir mkfifo mktemp mv openssl printf ps rm sed sh sleep sort sync tail touch tr true
   uname wc xargs yes etcdctl kubectl node npm npx`.split(/\s+/);

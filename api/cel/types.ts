@@ -19,9 +19,7 @@ export type TypeKind =
   | 'type'
   | 'param';
 
-/**
- * A CEL type. Its parameters are a list's element type, a map's key and value types, or the T of `type(T)`.
- */
+/** A CEL type. Its parameters are a list's element type, a map's key and value types, or the T of `type(T)`. */
 export class CelType {
   readonly kind: TypeKind;
   readonly name: string;

@@ -1,6 +1,4 @@
-/**
- * Decodes request bodies of all media types. An invalid body causes a BadRequest with kube-apiserver's message.
- */
+/** Decodes request bodies of all media types. An invalid body causes a BadRequest with kube-apiserver's message. */
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
 import { isObject } from '../../base/json-object.ts';

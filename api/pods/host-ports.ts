@@ -13,9 +13,7 @@ const anyAddress = '0.0.0.0';
 export const portsClash = (a: HostPort, b: HostPort): boolean =>
   a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === anyAddress || b.ip === anyAddress);
 
-/**
- * Returns the host ports of containers and sidecars. Other init containers do not count: they run only briefly.
- */
+/** Returns the host ports of containers and sidecars. Other init containers do not count: they run only briefly. */
 export function hostPortsOf(pod: Pod): HostPort[] {
   const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const portsOf = (container: Container): HostPort[] =>

@@ -8,9 +8,7 @@ export interface UnstableVersion {
   readonly resources: readonly string[];
   /** the version in which these resources are stored, and in which api/kinds defines them; default v1 */
   readonly main?: string;
-  /**
-   * the minor version of Kubernetes that deprecates this API version; it is removed three releases later
-   */
+  /** the minor version of Kubernetes that deprecates this API version; it is removed three releases later */
   readonly deprecatedIn?: number;
   /** true if the deprecation warning recommends v1 */
   readonly recommendsV1?: boolean;

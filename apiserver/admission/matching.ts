@@ -129,9 +129,7 @@ export const matchResources = async (
   return (await selectorsMatch(match, request, store)) ? entry : undefined;
 };
 
-/**
- * Converts an object to another API version. Throws a StatusError if a conversion webhook fails.
- */
+/** Converts an object to another API version. Throws a StatusError if a conversion webhook fails. */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
   // a Scale is the same for all versions
   if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;

@@ -32,9 +32,7 @@ const requestTimeoutMs = 5_000;
 const checkedEndpointsMax = 5;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
-/**
- * the user for discovery requests: an administrator, so that extension API servers list all their resources
- */
+/** the user for discovery requests: an administrator, so that extension API servers list all their resources */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 const tooLong = (bytesMax: number): Error => new Error(`the response is longer than ${bytesMax} bytes`);

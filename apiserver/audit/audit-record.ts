@@ -27,9 +27,7 @@ const userInfo = (user: User): object => ({
   ...(user.extra && Object.keys(user.extra).length > 0 && { extra: user.extra }),
 });
 
-/**
- * Returns the IPs in X-Forwarded-For and X-Real-IP, which clients can spoof, and then the connection's remote IP.
- */
+/** Returns the IPs in X-Forwarded-For and X-Real-IP, which clients can spoof, and then the connection's remote IP. */
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   const listed = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
   const real = [headers['x-real-ip'] ?? []].flat();

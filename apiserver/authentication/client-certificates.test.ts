@@ -1,6 +1,4 @@
-/**
- * Uses real TLS. An invalid client certificate must get 401, and must not fall back to anonymous access.
- */
+/** Uses real TLS. An invalid client certificate must get 401, and must not fall back to anonymous access. */
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';

@@ -68,9 +68,7 @@ export class IssuerKeys {
     );
   }
 
-  /**
-   * Verifies a token with the issuer's keys, and returns its claims. Rejects with the reason if it is invalid.
-   */
+  /** Verifies a token with the issuer's keys, and returns its claims. Rejects with the reason if it is invalid. */
   async verify(token: string, options: JWTVerifyOptions): Promise<JWTPayload> {
     const keys = await this.#getKeys();
     this.#refresh(keys);

@@ -78,9 +78,7 @@ function sameToken(stored: unknown, token: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-/**
- * Checks a legacy token, which has no expiry. The token must still be in its Secret, and its account must exist.
- */
+/** Checks a legacy token, which has no expiry. The token must still be in its Secret, and its account must exist. */
 export async function legacyAccount(
   claims: Record<string, unknown>,
   token: string,

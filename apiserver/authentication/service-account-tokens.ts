@@ -63,9 +63,7 @@ const maximumSeconds = 2 ** 32;
  */
 const podTokenSeconds = 3607;
 const extendedSeconds = 365 * 24 * 3600;
-/**
- * Verified tokens are cached, because checking a signature takes longer than the rest of a small request.
- */
+/** Verified tokens are cached, because checking a signature takes longer than the rest of a small request. */
 const cachedTokensMax = 4_096;
 const keysMaxAgeSeconds = 3600;
 

@@ -63,9 +63,7 @@ export class EscalationGuard {
     this.#options = options;
   }
 
-  /**
-   * Throws Forbidden if the user may not write this role or binding. `previous` is the old object on an update.
-   */
+  /** Throws Forbidden if the user may not write this role or binding. `previous` is the old object on an update. */
   async check(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
     if (info.group !== rbacGroup || user.groups.includes(privilegedGroup)) return;
     if (roles.has(info.resource)) await this.#checkRole(user, info, object, previous);

@@ -33,9 +33,7 @@ export interface KnownAddresses {
   ready(): Promise<void>;
   /** returns the reason why we must not connect to the address; undefined if we may */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined;
-  /**
-   * like `refusalAt`, for an endpoint of a Service in `namespace`. It also checks the endpoint's pod
-   */
+  /** like `refusalAt`, for an endpoint of a Service in `namespace`. It also checks the endpoint's pod */
   refusalOfEndpoint(
     endpoint: Endpoint,
     namespace: string,
@@ -161,9 +159,7 @@ export class Egress {
     });
   };
 
-  /**
-   * Checks the address, then opens an upgraded connection into the cluster, through the proxy if there is one.
-   */
+  /** Checks the address, then opens an upgraded connection into the cluster, through the proxy if there is one. */
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;
     await this.allow(hostname);

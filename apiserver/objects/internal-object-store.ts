@@ -21,9 +21,7 @@ const listsMax = 4_096;
 type WithMetadata = Pick<KubeObject, 'metadata'>;
 
 interface KnownList {
-  /**
-   * The cache whose change count is in `changes`. Held weakly, so that it can be freed when its CRD changes.
-   */
+  /** The cache whose change count is in `changes`. Held weakly, so that it can be freed when its CRD changes. */
   readonly cache: WeakRef<WatchCache>;
   readonly changes: number;
   readonly objects: readonly KubeObject[];

@@ -36,9 +36,7 @@ export interface ObjectStep extends StepResource {
   readonly object: string;
   /** the existing object as JSON; undefined for a new object */
   readonly live: string | undefined;
-  /**
-   * `live` in its storage API version. Set only if `check` needs it and the request uses a different API version
-   */
+  /** `live` in its storage API version. Set only if `check` needs it and the request uses a different API version */
   readonly stored?: string;
 }
 
@@ -49,9 +47,7 @@ export interface CheckedObject {
   readonly isUnchanged: boolean;
 }
 
-/**
- * True if the request body or the existing object (`storedBytes`) is large enough to need the worker thread.
- */
+/** True if the request body or the existing object (`storedBytes`) is large enough to need the worker thread. */
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;
 

@@ -5,9 +5,7 @@ import { startTestServer } from '../../testing/api-server.ts';
 
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };
 
-/**
- * For each etcd key: the stored object, its URL path in the current API version, and the expected response fields.
- */
+/** For each etcd key: the stored object, its URL path in the current API version, and the expected response fields. */
 const left = {
   'clustertrustbundles/roots': {
     stored: { apiVersion: 'certificates.k8s.io/v1beta1', kind: 'ClusterTrustBundle', spec: { trustBundle: 'x' } },

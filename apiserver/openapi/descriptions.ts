@@ -6,9 +6,7 @@ const data = (): DescriptionData => (read ??= readDescriptions());
 
 const conventions = 'More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md';
 
-/**
- * The descriptions of metadata, spec and status, which the generated data omits, as all kinds share them.
- */
+/** The descriptions of metadata, spec and status, which the generated data omits, as all kinds share them. */
 const commonFields: Readonly<Record<string, (kind: string) => string>> = {
   metadata: () => `Standard object's metadata. ${conventions}#metadata`,
   spec: (kind) => `Specification of the desired behavior of the ${kind}. ${conventions}#spec-and-status`,

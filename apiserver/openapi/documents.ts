@@ -31,9 +31,7 @@ const documentPath = (group: string, version: string): string =>
 export const byGroupVersion = (served: Served): Map<string, ResourceInfo[]> =>
   grouped(served, ({ group, version }) => documentPath(group, version));
 
-/**
- * Returns a resource's input to the document hash. A CRD's schema can be long, so its cached hash is used instead.
- */
+/** Returns a resource's input to the document hash. A CRD's schema can be long, so its cached hash is used instead. */
 const factsOf = ({ custom, ...info }: ResourceInfo): unknown =>
   custom === undefined ? info : [info, custom.listKind, custom.schema && contentHash(custom.schema)];
 

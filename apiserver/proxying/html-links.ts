@@ -1,6 +1,4 @@
-/**
- * Rewrites links in HTML pages for a proxy. This must run in linear time, because a pod may send a hostile page.
- */
+/** Rewrites links in HTML pages for a proxy. This must run in linear time, because a pod may send a hostile page. */
 import { lookupTable } from '../../base/lookup-table.ts';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';

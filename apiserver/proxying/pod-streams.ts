@@ -25,9 +25,7 @@ const refusalBytesMax = 8 * 1024;
 
 type Target = Omit<UpgradeRequest, 'method' | 'headers'>;
 
-/**
- * Requires the verb `create` even for a WebSocket's GET, because it can run commands (since Kubernetes 1.35).
- */
+/** Requires the verb `create` even for a WebSocket's GET, because it can run commands (since Kubernetes 1.35). */
 async function mayCreate({ ctx, services }: ResourceRequest): Promise<void> {
   if (ctx.info.verb !== 'create') await services.authorize(ctx, 'create');
 }

@@ -57,9 +57,7 @@ function blockList(family: 'ipv4' | 'ipv6', nets: readonly Net[]): BlockList {
   return list;
 }
 
-/**
- * Addresses that pods never have: loopback, link-local (cloud metadata services), multicast and unspecified ones.
- */
+/** Addresses that pods never have: loopback, link-local (cloud metadata services), multicast and unspecified ones. */
 const nonPodRanges = {
   ipv4: blockList('ipv4', [
     ['0.0.0.0', 8],
@@ -104,9 +102,7 @@ export async function podTarget({ ctx, entry, storage, services }: ResourceReque
   return { scheme, authority: chosen === undefined ? bare : hostPort(address, chosen), isKubelet: false };
 }
 
-/**
- * Returns the name of the requested port. Throws if `port` is a number that the Service does not list.
- */
+/** Returns the name of the requested port. Throws if `port` is a number that the Service does not list. */
 async function portNameOf({ ctx, entry, storage }: ResourceRequest, name: string, port: string): Promise<string> {
   if (!/^[+-]?\d+$/.test(port)) return port;
   const found = await storage.store.read(keyOf(entry, storage.prefix, ctx.info.namespace, name));

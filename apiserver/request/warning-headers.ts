@@ -14,9 +14,7 @@ function header(text: string): string {
   return `299 - "${line.replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"`;
 }
 
-/**
- * Returns the values of `Warning` headers (RFC 7234), truncated because clients and proxies limit header sizes.
- */
+/** Returns the values of `Warning` headers (RFC 7234), truncated because clients and proxies limit header sizes. */
 export function warningHeaders(texts: Iterable<string>): string[] {
   const runes = [...texts].map((text) => Array.from(text));
   const total = runes.reduce((sum, { length }) => sum + length, 0);

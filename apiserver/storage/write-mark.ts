@@ -24,9 +24,7 @@ function readBits(value: Uint8Array, at: number): number | undefined {
   return number >>> 0;
 }
 
-/**
- * Returns undefined before Node.js 20.15, which has no crc32. Readers then trust no mark, and parse every value.
- */
+/** Returns undefined before Node.js 20.15, which has no crc32. Readers then trust no mark, and parse every value. */
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**
@@ -44,9 +42,7 @@ export function withMark(json: string, random: Random = systemRandom): Uint8Arra
   return value;
 }
 
-/**
- * Returns the length of the JSON before the mark. Undefined if there is no mark, or if its checksum does not match.
- */
+/** Returns the length of the JSON before the mark. Undefined if there is no mark, or if its checksum does not match. */
 export function markedJsonBytes(value: Uint8Array): number | undefined {
   const end = value.length - markBytes;
   if (end < 0 || value[end] !== lineFeed || readBits(value, end + 1) === undefined) return undefined;

@@ -1,8 +1,6 @@
 import { ComputeThread } from './compute-thread.ts';
 
-/**
- * Returns a thread that runs thread-main.ts: from the bundle if the server is bundled, otherwise from source.
- */
+/** Returns a thread that runs thread-main.ts: from the bundle if the server is bundled, otherwise from source. */
 export const serverThread = <Input, Output>(): ComputeThread<Input, Output> =>
   new ComputeThread({
     bundle: 'apiserver-thread.cjs',

@@ -1,6 +1,4 @@
-/**
- * The server times out slow clients, and does not read large bodies from unauthenticated clients.
- */
+/** The server times out slow clients, and does not read large bodies from unauthenticated clients. */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import t from 'tap';

@@ -1,9 +1,7 @@
 import type { SecureContext } from 'node:tls';
 import { trustingContext } from './trusted-certificates.ts';
 
-/**
- * A client's PEM strings: the CA certificate that verifies the server, and optionally a client certificate and key.
- */
+/** A client's PEM strings: the CA certificate that verifies the server, and optionally a client certificate and key. */
 export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;

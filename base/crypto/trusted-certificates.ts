@@ -1,6 +1,4 @@
-/**
- * Verifies certificates like Go: a chain may end at any trusted certificate, even an intermediate one.
- */
+/** Verifies certificates like Go: a chain may end at any trusted certificate, even an intermediate one. */
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server } from 'node:tls';
 
 /** The TLS option that lets a chain end at a trusted intermediate certificate. Pass it to every TLS client. */

@@ -110,9 +110,7 @@ export function moveContentUp(dir: string): void {
   syncToDisk(parent);
 }
 
-/**
- * Moves a folder to a sibling path that is missing or empty. After a crash, `from` or `to` has all the data.
- */
+/** Moves a folder to a sibling path that is missing or empty. After a crash, `from` or `to` has all the data. */
 export function moveFolder(from: string, to: string): void {
   const isLink = lstatSync(to, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   if (!isLink && maybeRename(from, to)) return;

@@ -73,7 +73,5 @@ export class IpBlock {
   }
 }
 
-/**
- * Splits a string such as `10.244.0.0/16,fd00:10:244::/56`, Kubernetes' format for one item per IP family.
- */
+/** Splits a string such as `10.244.0.0/16,fd00:10:244::/56`, Kubernetes' format for one item per IP family. */
 export const familyItems = (text: string): string[] => (text === '' ? [] : text.split(','));

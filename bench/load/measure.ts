@@ -15,9 +15,7 @@ export interface Workload<Subject> {
   readonly rate?: number;
   /** the maximum number of calls in one phase. Set for workloads whose calls add objects or revisions */
   readonly callsMax?: number;
-  /**
-   * true to measure the first `callsMax` calls after the subject starts, without a warm-up or a time limit
-   */
+  /** true to measure the first `callsMax` calls after the subject starts, without a warm-up or a time limit */
   readonly isCold?: true;
   /** the number of watch events that one call causes. If it is set, rates and CPU times are per event */
   readonly eventsPerCall?: number;

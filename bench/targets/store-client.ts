@@ -67,9 +67,7 @@ export class StoreClient {
     return this;
   }
 
-  /**
-   * Sends an encoded request. It uses no promise or timer, so that the client needs far less CPU than the server.
-   */
+  /** Sends an encoded request. It uses no promise or timer, so that the client needs far less CPU than the server. */
   send(method: string, request: Uint8Array, answered: ResponseCallback): void {
     const connection = this.#connected();
     connection.send(connection.begin(this.#blockOf(method), new Answer(answered), Infinity), request, true);

@@ -94,9 +94,7 @@ export const transactions: StoreCalls = async (clients, prefix) => {
   };
 };
 
-/**
- * Spreads the watchers evenly over the keys. A call puts one key, and ends when that key's watchers have the event.
- */
+/** Spreads the watchers evenly over the keys. A call puts one key, and ends when that key's watchers have the event. */
 export const watches =
   (watchers: number, watchedKeys: number): StoreCalls =>
   async (clients, prefix) => {

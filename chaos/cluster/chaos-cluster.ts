@@ -187,9 +187,7 @@ export class ChaosCluster {
     return place;
   }
 
-  /**
-   * Returns how often `start`, `replace` or `heal` has restarted the replica, which identifies its current process.
-   */
+  /** Returns how often `start`, `replace` or `heal` has restarted the replica, which identifies its current process. */
   runOf(name: string): number {
     return this.#starts.get(name) ?? 0;
   }

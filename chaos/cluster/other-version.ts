@@ -6,9 +6,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
-/**
- * Appended to build errors, whose own advice (run `npm ci` in the build folder) is useless: that folder is deleted.
- */
+/** Appended to build errors, whose own advice (run `npm ci` in the build folder) is useless: that folder is deleted. */
 const ownFolderAdvice =
   'If the commit needs other packages, check it out in another folder, run `npm ci` there, and pass that folder to --mix-with';
 

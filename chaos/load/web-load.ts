@@ -85,9 +85,7 @@ const clients: DaemonSet = {
 };
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
-/**
- * A Deployment of real containers and its Service, which must answer again once a failed node's pods are replaced.
- */
+/** A Deployment of real containers and its Service, which must answer again once a failed node's pods are replaced. */
 export class WebLoad {
   readonly #client: KubeClient;
   readonly #rest: RestClient;

@@ -83,9 +83,7 @@ export function verdictText({ verdict, scenario, seed, durationMs, faults, check
   ].join('\n');
 }
 
-/**
- * Returns JUnit XML with a test case per check. An incomplete run counts as an error, so that CI is not green.
- */
+/** Returns JUnit XML with a test case per check. An incomplete run counts as an error, so that CI is not green. */
 export function junitReport(result: ChaosResult): string {
   const interruption: Check = { name: 'the run ends', outcome: 'not tried', problems: ['it was interrupted'] };
   const checks = [...result.checks, ...(result.isInterrupted ? [interruption] : [])];

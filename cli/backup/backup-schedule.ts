@@ -35,9 +35,7 @@ export interface Backup {
   readonly ahead: readonly string[];
 }
 
-/**
- * Matches names such as `kuorum-20260102T030405Z.db`. Further backups in the same second get `-1`, `-2` and so on.
- */
+/** Matches names such as `kuorum-20260102T030405Z.db`. Further backups in the same second get `-1`, `-2` and so on. */
 const namePattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db$/;
 
 const currentStamp = (): string => `kuorum-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;

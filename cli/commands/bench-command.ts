@@ -9,9 +9,7 @@ Examples:
   kuorum bench --endpoints https://10.0.0.5:2379 --cacert ca.crt --cert client.crt --key client.key
   kuorum bench --kubeconfig ~/.kube/config -o json`;
 
-/**
- * `kuorum bench`. The exit code is 1 if a measurement has failed, a write was lost, or the cleanup has failed.
- */
+/** `kuorum bench`. The exit code is 1 if a measurement has failed, a write was lost, or the cleanup has failed. */
 export function registerBenchCommand(program: Command): void {
   program
     .command('bench')

@@ -32,9 +32,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
   };
 }
 
-/**
- * Merges the replicas' records of leader changes. Prefers the election winner's record: it knows the cause best.
- */
+/** Merges the replicas' records of leader changes. Prefers the election winner's record: it knows the cause best. */
 function electionsOf({ replicas }: ClusterStatus): Election[] {
   const byTerm = new Map<string, Election>();
   for (const { name, recentLeaderChanges } of replicas) {

@@ -127,9 +127,7 @@ function clusterFrom({ values, given, file }: Settings) {
   };
 }
 
-/**
- * Returns all options of a member except TLS and logging. Throws a UserError if flags contradict each other.
- */
+/** Returns all options of a member except TLS and logging. Throws a UserError if flags contradict each other. */
 export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log' | 'clientTls' | 'peerTls'> {
   const { values } = settings;
   checkTimes(values);

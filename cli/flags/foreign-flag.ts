@@ -31,9 +31,7 @@ export interface Notice {
   readonly text: string;
 }
 
-/**
- * Accepts a flag, or throws a UserError if Kuorum does not support its value. `written` is its name as typed.
- */
+/** Accepts a flag, or throws a UserError if Kuorum does not support its value. `written` is its name as typed. */
 export function acceptForeignFlag(flag: ForeignFlag, written: string, text: string, notices: Notice[]): void {
   const value = readFlag({ name: written, type: flag.type }, text === '' && flag.type !== 'boolean' ? '0' : text);
   const normalized = flag.type === 'boolean' ? String(value) : text;

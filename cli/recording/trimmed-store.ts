@@ -34,9 +34,7 @@ export function compactionFor(changes: readonly ChangeSize[], bytesMax: number):
 export interface StoreCut {
   /** leaves out the changes after this revision */
   readonly revisionMax?: number;
-  /**
-   * leaves out the oldest changes so that the rest fit in this size. The last state of each object always stays
-   */
+  /** leaves out the oldest changes so that the rest fit in this size. The last state of each object always stays */
   readonly historyBytesMax?: number;
   /** drops leases, so that objects such as events no longer expire */
   readonly forgetLeases?: boolean;

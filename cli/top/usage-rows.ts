@@ -20,9 +20,7 @@ export interface CurrentUsage {
 export const lastOf = (values: UsageValues): number | undefined =>
   values.findLast((value) => value !== null) ?? undefined;
 
-/**
- * True if the node or pod still runs: it has a sample from the last minute or the last two sampling periods.
- */
+/** True if the node or pod still runs: it has a sample from the last minute or the last two sampling periods. */
 const isPresent = ({ cpuCores }: UsageRow, periodSeconds: number): boolean =>
   cpuCores.slice(-Math.max(2, Math.ceil(60 / periodSeconds))).some((value) => value !== null);
 

@@ -242,9 +242,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     if (this.#isClosing) this.#closeSoon();
   }
 
-  /**
-   * Handles GOAWAY: the server ignores streams above `lastStreamId`, so their requests fail with NotSentError.
-   */
+  /** Handles GOAWAY: the server ignores streams above `lastStreamId`, so their requests fail with NotSentError. */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {

@@ -46,9 +46,7 @@ export interface UsageQuery extends Partial<UsageSelection> {
 
 const requestsMax = 16;
 
-/**
- * Asks the nodes for their containers' resource usage in the last hour or day. Needs permission for `nodes/proxy`.
- */
+/** Asks the nodes for their containers' resource usage in the last hour or day. Needs permission for `nodes/proxy`. */
 export async function usageHistory(client: KubeClient, query: UsageQuery = {}): Promise<UsageHistory> {
   const { range = 'hour', namespace, podPrefix, signal } = query;
   const listed = query.nodes ?? (await client.resource(nodes, { metadataOnly: true }).list({ signal })).items;

@@ -96,9 +96,7 @@ export class Prober {
     }
   }
 
-  /**
-   * Sends a request, unless the same one is in flight. `settle` gets the status; undefined on an error or timeout.
-   */
+  /** Sends a request, unless the same one is in flight. `settle` gets the status; undefined on an error or timeout. */
   #probe(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
     const probeKey = `${backend.port}${path}`;
     if (backend.isRemote === true && backend.isPaused()) return settle(undefined);

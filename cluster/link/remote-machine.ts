@@ -14,17 +14,13 @@ import { Presence, silentTicks } from './presence.ts';
 const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
-/**
- * A control connection for pings and updates of the machine table and addresses. Only one side needs to dial it.
- */
+/** A control connection for pings and updates of the machine table and addresses. Only one side needs to dial it. */
 interface Channel {
   readonly socket: TLSSocket;
   /** true if this machine has dialed it */
   readonly isDialed: boolean;
   readonly path: string;
-  /**
-   * the remote process's run id, and its start time on our monotonic clock. Older versions send neither
-   */
+  /** the remote process's run id, and its start time on our monotonic clock. Older versions send neither */
   readonly run: unknown;
   readonly startedMs: number;
   missedTicks: number;

@@ -54,9 +54,7 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   }
 }
 
-/**
- * Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data.
- */
+/** Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data. */
 export async function checkStore(
   config: ClusterConfig,
   existing: Layout | undefined,

@@ -45,9 +45,7 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
   replicas.map(({ name }) => name).filter((name) => kinds.includes(members[name]));
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
-/**
- * Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down.
- */
+/** Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down. */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const isRouterDown = observed.needsRouter && stateIn(observed, routerName) !== 'running';
   const components = [...componentsOf(layout), ...(isRouterDown ? [routerName] : [])]
@@ -137,9 +135,7 @@ function checkCanResize({ older }: Observed): void {
   );
 }
 
-/**
- * Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if that is impossible.
- */
+/** Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if that is impossible. */
 export function plan(wanted: Wanted, found: Observed): Plan {
   const { config, origin, snapshot } = wanted;
   const { stored, unfinished, dueCertificates } = found;

@@ -17,9 +17,7 @@ interface StartOutcomeOptions {
   readonly repairOf?: (replica: string) => string | null | undefined;
 }
 
-/**
- * Records which components failed to start. The start is aborted only if the cluster cannot work without them.
- */
+/** Records which components failed to start. The start is aborted only if the cluster cannot work without them. */
 export class StartOutcome {
   /** for each failed component, its last message and advice for the user */
   readonly faults = new Map<string, string>();

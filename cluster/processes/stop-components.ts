@@ -41,9 +41,7 @@ export async function stopComponents(
   await endUnusedNamespaces(layout, graceMs);
 }
 
-/**
- * Stops the router and removes the outer namespaces that all nodes share, unless a node's init process still runs.
- */
+/** Stops the router and removes the outer namespaces that all nodes share, unless a node's init process still runs. */
 export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
   const namespaces = namespacesOf(layout);
   if (layout.nodes.some(({ name }) => namespaces.initOf(name).pid !== undefined)) return;

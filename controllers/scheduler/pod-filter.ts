@@ -17,9 +17,7 @@ interface PreparedPlugin {
 /** True if evictions can change the plugin's result; false for plugins that check only the node. */
 export const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
 
-/**
- * Runs the filter plugins to check if one pod fits on a node. `add` and `remove` simulate changes to a node's pods.
- */
+/** Runs the filter plugins to check if one pod fits on a node. `add` and `remove` simulate changes to a node's pods. */
 export class PodFilter {
   readonly #prepared: readonly PreparedPlugin[];
   /** a refusal that rules out all nodes */

@@ -17,9 +17,7 @@ export interface Profile {
   readonly preemption: PreemptionBounds | undefined;
   /** filtering stops once this percentage of all nodes is found feasible; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore: number;
-  /**
-   * the timeouts for binding the pod's volumes and for preparing its devices; undefined for Kubernetes' defaults
-   */
+  /** the timeouts for binding the pod's volumes and for preparing its devices; undefined for Kubernetes' defaults */
   readonly volumesBoundMs?: number | undefined;
   readonly devicesBoundMs?: number | undefined;
 }

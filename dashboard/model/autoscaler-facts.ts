@@ -20,9 +20,7 @@ interface Metric {
   readonly current?: Value;
 }
 
-/**
- * The default tolerance: an autoscaler does not scale while the ratio of usage to target is this close to 1.
- */
+/** The default tolerance: an autoscaler does not scale while the ratio of usage to target is this close to 1. */
 const toleranceDefault = '0.1';
 
 const partOf = (metric: MetricSpec | MetricStatus | undefined): Metric =>

@@ -64,9 +64,7 @@ export const namespaces = signal<readonly string[]>([]);
 const byId = computed(() => new Map(kinds.value.map((kind) => [kind.id, kind])));
 export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id);
 
-/**
- * The fallback for users who may not list namespaces: selects the kubeconfig's namespace, usually their only one.
- */
+/** The fallback for users who may not list namespaces: selects the kubeconfig's namespace, usually their only one. */
 function onlyOwnNamespace({ code }: Failure): void {
   if (code !== 403 || namespaces.value.length > 0) return;
   const own = welcome.value?.namespace ?? 'default';

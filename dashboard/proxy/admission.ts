@@ -8,9 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 export const hostOf = (port: number): string => new URL(`http://127.0.0.1:${port}`).host;
 export const originOf = (port: number): string => `http://${hostOf(port)}`;
 
-/**
- * Returns why a request for a static file is refused. Other sites can link here, but cannot embed or read anything.
- */
+/** Returns why a request for a static file is refused. Other sites can link here, but cannot embed or read anything. */
 export function fileRefusal(headers: IncomingHttpHeaders, port: number): string | undefined {
   if (headers.host !== hostOf(port)) return `open the dashboard at ${originOf(port)}`;
   const site = headers['sec-fetch-site'] ?? 'none';

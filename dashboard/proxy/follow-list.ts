@@ -7,9 +7,7 @@ const pageItems = 200;
 /** The retry delay while the server is unreachable. It is fixed, so the page updates soon after an outage. */
 const unreachableMs = 1000;
 
-/**
- * Lists and watches until `signal` aborts. Rejects if the first list fails, or a later request gets 403 or 404.
- */
+/** Lists and watches until `signal` aborts. Rejects if the first list fails, or a later request gets 403 or 404. */
 export function followList<T extends KubeObject>(
   resource: ResourceClient<T>,
   filter: ListWatchOptions,

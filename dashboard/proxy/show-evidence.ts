@@ -42,9 +42,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
   return object === undefined ? {} : { excerpt: excerptOf(object, field), excerptOf: of };
 }
 
-/**
- * Collects the evidence for a problem: the faulty field, events, the last log lines, and why the pod fits no node.
- */
+/** Collects the evidence for a problem: the faulty field, events, the last log lines, and why the pod fits no node. */
 export const showEvidence =
   (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'evidence'> =>
   async (request, { send }) => {

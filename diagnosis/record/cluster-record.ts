@@ -21,9 +21,7 @@ const changeBytesEach = 200;
 export interface Change {
   readonly id: number;
   atMs: number;
-  /**
-   * the object's resource version. It breaks ties in `atMs`, which is in whole seconds for imported changes
-   */
+  /** the object's resource version. It breaks ties in `atMs`, which is in whole seconds for imported changes */
   readonly version: number;
   readonly type: 'created' | 'changed' | 'deleted';
   object: Recorded;

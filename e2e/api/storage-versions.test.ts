@@ -1,6 +1,4 @@
-/**
- * With the feature StorageVersionAPI, each API server reports its storage versions, until it stops.
- */
+/** With the feature StorageVersionAPI, each API server reports its storage versions, until it stops. */
 import t, { type Test } from 'tap';
 import type { Feature } from '../../api/schema/features.ts';
 import type { StorageVersion } from '../../api/types/apiserverinternal-v1alpha1.ts';

@@ -1,6 +1,4 @@
-/**
- * exec, attach and port-forward through the API server and the kubelet, with both protocols that kubectl uses.
- */
+/** exec, attach and port-forward through the API server and the kubelet, with both protocols that kubectl uses. */
 import { spawn } from 'node:child_process';
 import { get } from 'node:http';
 import t from 'tap';

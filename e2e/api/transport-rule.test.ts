@@ -93,9 +93,7 @@ async function openRequests(): Promise<number> {
   return gauges.reduce((sum, value) => sum + Math.abs(Number(value)), 0) - 1;
 }
 
-/**
- * Counts the requests still on the heap after a garbage collection. An open connection may keep its last request.
- */
+/** Counts the requests still on the heap after a garbage collection. An open connection may keep its last request. */
 const heldRequests = (): number =>
   (v8 as unknown as { queryObjects(of: unknown, options: object): number }).queryObjects(HttpReply, {
     format: 'count',

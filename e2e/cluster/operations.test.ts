@@ -1,6 +1,4 @@
-/**
- * Runs the commands of the operations guides, in order and on one cluster, and checks for the documented output.
- */
+/** Runs the commands of the operations guides, in order and on one cluster, and checks for the documented output. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

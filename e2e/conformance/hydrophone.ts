@@ -1,6 +1,4 @@
-/**
- * Runs the conformance suite with Hydrophone, the tool for certifying distributions. It runs e2e.test in a pod.
- */
+/** Runs the conformance suite with Hydrophone, the tool for certifying distributions. It runs e2e.test in a pod. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, readFileSync } from 'node:fs';

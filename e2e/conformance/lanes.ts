@@ -1,6 +1,4 @@
-/**
- * Runs tests in parallel "lanes". Each e2e.test process gets a small batch, so an interruption loses few results.
- */
+/** Runs tests in parallel "lanes". Each e2e.test process gets a small batch, so an interruption loses few results. */
 
 const batchTestsMax = 10;
 

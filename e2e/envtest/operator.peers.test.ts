@@ -1,6 +1,4 @@
-/**
- * Runs an operator with a webhook from a locally built image, in a cluster with real containers.
- */
+/** Runs an operator with a webhook from a locally built image, in a cluster with real containers. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,4 @@
-/**
- * `kuorum etcd` as an administrator uses it: certificate rotation, and etcdctl's commands for the whole cluster.
- */
+/** `kuorum etcd` as an administrator uses it: certificate rotation, and etcdctl's commands for the whole cluster. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

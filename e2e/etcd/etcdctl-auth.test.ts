@@ -114,9 +114,7 @@ const whileEnabled: readonly Step[] = [
   [`${r} role delete r`, /^Role r deleted$/m],
 ];
 
-/**
- * Waits until a `get` on each member matches `says`, because a member may apply `auth enable` or `disable` late.
- */
+/** Waits until a `get` on each member matches `says`, because a member may apply `auth enable` or `disable` late. */
 async function untilAllSay(program: string, urls: readonly string[], says: RegExp): Promise<void> {
   for (const url of urls) {
     const shell = new Shell(program, [new URL(url).host]);

@@ -17,9 +17,7 @@ function curl(url: string, body: object, ...more: string[]): Promise<Record<stri
   });
 }
 
-/**
- * Runs curl in full duplex: with `-T .`, it reads the response without blocking on its standard input.
- */
+/** Runs curl in full duplex: with `-T .`, it reads the response without blocking on its standard input. */
 function conversation(url: string) {
   const child = spawn('curl', ['-skSN', '-X', 'POST', '-T', '.', url], { stdio: ['pipe', 'pipe', 'ignore'] });
   let text = '';

@@ -1,6 +1,4 @@
-/**
- * Makes invalid WebSocket and SPDY frames. It mixes in valid ones, so that connections get past the first checks.
- */
+/** Makes invalid WebSocket and SPDY frames. It mixes in valid ones, so that connections get past the first checks. */
 import { deflateSync } from 'node:zlib';
 import type { Random } from '../../base/random.ts';
 

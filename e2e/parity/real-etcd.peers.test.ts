@@ -10,9 +10,7 @@ t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const cases = Object.values(allCases).flat();
 const answers = new Map(Object.keys(allCases).flatMap((name) => [...readAnswers(name)]));
 
-/**
- * True if a case applies to this minor version of etcd. It does not apply to versions before its `since`.
- */
+/** True if a case applies to this minor version of etcd. It does not apply to versions before its `since`. */
 const isOn = ({ since }: ParityCase, line: string): boolean => since === undefined || since <= line;
 
 for (const [line, name] of Object.entries({ '3.7': 'etcd-3.7', '3.6': 'etcd-3.6', '3.4': 'etcd' })) {

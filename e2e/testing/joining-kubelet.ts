@@ -39,9 +39,7 @@ export function certificateAt(port: number): Promise<PeerCertificate> {
   });
 }
 
-/**
- * Starts the controllers that sign certificates, then `kuorum kubelet` for node n2 with only bootstrap credentials.
- */
+/** Starts the controllers that sign certificates, then `kuorum kubelet` for node n2 with only bootstrap credentials. */
 export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSigningSeconds?: number) {
   const { admin, ca, folder, kubeconfigOf } = cluster;
   const settings = {

@@ -24,9 +24,7 @@ export function converged(status: ClusterStatus): boolean {
   );
 }
 
-/**
- * Returns the median duration of a write. Tests judge outages relative to it, to allow for a busy machine.
- */
+/** Returns the median duration of a write. Tests judge outages relative to it, to allow for a busy machine. */
 export const usualWriteMs = (writers: readonly Writer[]): number =>
   median(writers.flatMap(({ acknowledged }) => acknowledged.map(({ startedMs, endedMs }) => endedMs - startedMs)));
 

@@ -2,9 +2,7 @@ import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
-/**
- * A command line is killed after this time. It is longer than the `--timeout=150s` that tests pass to kubectl.
- */
+/** A command line is killed after this time. It is longer than the `--timeout=150s` that tests pass to kubectl. */
 const timeoutMs = 180_000;
 const outputBytesMax = 8 * 1024 * 1024;
 
@@ -20,9 +18,7 @@ export interface SessionOptions {
   readonly namespace?: string;
 }
 
-/**
- * A command line and a pattern for its output. With `prints` the line must succeed, and with `fails` it must fail.
- */
+/** A command line and a pattern for its output. With `prints` the line must succeed, and with `fails` it must fail. */
 export type Step = readonly [line: string, prints: RegExp] | { readonly line: string; readonly fails: RegExp };
 
 /**

@@ -39,9 +39,7 @@ function inTime<T>(result: T | Promise<T>, deadline: number): Promise<T> {
   });
 }
 
-/**
- * Keeps only the fields that identify an object. Functions and proxies cannot be sent to the cluster's process.
- */
+/** Keeps only the fields that identify an object. Functions and proxies cannot be sent to the cluster's process. */
 const named = (target: Target): Target => {
   if (typeof target === 'string') return target;
   const { apiVersion, kind, metadata } = target as KubernetesObject;

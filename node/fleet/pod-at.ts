@@ -109,9 +109,7 @@ const pullFailed: Waiting = {
   retryAtMs: Infinity,
 };
 
-/**
- * Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` are the addresses of its sandbox.
- */
+/** Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` are the addresses of its sandbox. */
 export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly string[]): PodMoment {
   const containers: ObservedContainer[] = [];
   const restarts = new Map<string, BackoffEntry>();

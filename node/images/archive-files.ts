@@ -145,9 +145,7 @@ class UnpackedFiles extends Files {
   }
 }
 
-/**
- * Opens a folder or an archive. An archive is unpacked below `workFolder`, and `close` deletes the unpacked copy.
- */
+/** Opens a folder or an archive. An archive is unpacked below `workFolder`, and `close` deletes the unpacked copy. */
 export async function openArchive(source: string | Readable, workFolder: string): Promise<ArchiveFiles> {
   return typeof source === 'string' ? openPath(source, workFolder) : unpacked('image', source, workFolder);
 }

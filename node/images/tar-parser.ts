@@ -56,9 +56,7 @@ export class TarParser {
     }
   }
 
-  /**
-   * Throws if the archive is incomplete. Missing padding after the last file is accepted, as umoci omits it.
-   */
+  /** Throws if the archive is incomplete. Missing padding after the last file is accepted, as umoci omits it. */
   end(): void {
     if (this.#contentLeft > 0 && this.#contentLeft <= this.#padding) {
       this.#visitor.content(Buffer.alloc(this.#contentLeft));

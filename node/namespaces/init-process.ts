@@ -98,9 +98,7 @@ export class InitProcess {
     writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
   }
 
-  /**
-   * Returns the PID, in our PID namespace, of a program that `run` started. Undefined if the program has ended.
-   */
+  /** Returns the PID, in our PID namespace, of a program that `run` started. Undefined if the program has ended. */
   runningOf(name: string): number | undefined {
     const { pid } = this;
     const file = join(this.folder, `${name}.pid`);

@@ -32,9 +32,7 @@ export interface ServiceProxyOptions {
    * work for pods too. The userspace forwarder ignores this option
    */
   readonly machineRange?: string;
-  /**
-   * cluster IPs that another server, such as the built-in nameserver, serves while their Service has no endpoints
-   */
+  /** cluster IPs that another server, such as the built-in nameserver, serves while their Service has no endpoints */
   readonly answeredElsewhere?: readonly string[];
   readonly log: Log;
   /** by default, the best mode whose tools are installed */

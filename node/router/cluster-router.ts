@@ -14,9 +14,7 @@ import { ResolverConnection } from '../dns/resolver-connection.ts';
 export interface ClusterRouterOptions {
   /** the folder of the sockets that connect the cluster's nodes with the machine */
   readonly runDir: string;
-  /**
-   * the addresses at which nodes and pods reach both the API servers and the nameserver; one for each IP family
-   */
+  /** the addresses at which nodes and pods reach both the API servers and the nameserver; one for each IP family */
   readonly apiAddresses: readonly string[];
   readonly apiPort: number;
   /** ports of this machine that pods reach at `apiAddresses` */

@@ -100,9 +100,7 @@ table ${nftNames[family].table} kuorum-outward {
 /** Expressions for iptables' u32 match that read the destination port's low byte. Offsets start at the IP header. */
 const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
 
-/**
- * Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, for nodes without nft.
- */
+/** Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, for nodes without nft. */
 export function iptablesRules(family: IpFamily, inside: readonly string[]): string {
   const tcp = (rest: string): string => `-p tcp ${rest}`;
   return [

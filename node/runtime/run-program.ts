@@ -21,9 +21,7 @@ export class ProgramError extends Error {
   }
 }
 
-/**
- * Output is truncated to this size, because all programs share one pipe, on which larger writes could interleave.
- */
+/** Output is truncated to this size, because all programs share one pipe, on which larger writes could interleave. */
 const outputBytesMax = 3500;
 
 interface Waiting {

@@ -24,9 +24,7 @@ export function keptConfig({ envs: _envs, linux: _linux, ...kept }: ContainerCon
   return kept;
 }
 
-/**
- * Rebuilds the runtime's records of the pod. Also adds the containers' images to `images`, as if pulled.
- */
+/** Rebuilds the runtime's records of the pod. Also adds the containers' images to `images`, as if pulled. */
 export function recordsOf(
   { config, runtimeHandler, ips, containers }: EarlierPod,
   images: ImageStore,

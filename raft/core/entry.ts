@@ -10,9 +10,7 @@ export const entryBytes = (entry: Entry): number => entry.data.length + entryOve
 
 export const emptyData = new Uint8Array(0);
 
-/**
- * Sums only the payloads, so that a new leader's empty entry never exceeds the size limit for uncommitted entries.
- */
+/** Sums only the payloads, so that a new leader's empty entry never exceeds the size limit for uncommitted entries. */
 export function payloadBytes(entries: readonly Entry[]): number {
   let sum = 0;
   for (const entry of entries) sum += entry.data.length;

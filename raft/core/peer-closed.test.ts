@@ -5,9 +5,7 @@ import { CheckedGroup } from './testing/checked-group.ts';
 const heartbeatTicks = 10;
 const electionTicks = 100;
 
-/**
- * Returns the ticks from the leader's death until a new leader is elected. All members see the connection close.
- */
+/** Returns the ticks from the leader's death until a new leader is elected. All members see the connection close. */
 function ticksWithoutLeader(seed: number, size: number): number {
   const group = new CheckedGroup(seededRandom(seed), size, 0, { heartbeatTicks, electionTicks });
   group.member('1').node.campaign('test');

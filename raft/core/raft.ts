@@ -31,9 +31,7 @@ export class Raft {
   /** On a follower: true if it has received an append since its last response to a heartbeat. */
   gotAppend = false;
 
-  /**
-   * On a leader: `reads` wait for a heartbeat round; `readsBeforeFirstCommit` wait for the term's first commit.
-   */
+  /** On a leader: `reads` wait for a heartbeat round; `readsBeforeFirstCommit` wait for the term's first commit. */
   reads = new ReadOnly();
   readsBeforeFirstCommit: Message[] = [];
   readonly readStates: ReadState[] = [];

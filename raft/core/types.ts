@@ -54,9 +54,7 @@ export interface ConfChangeSingle {
   readonly id: NodeId;
 }
 
-/**
- * etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` ends a joint configuration.
- */
+/** etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` ends a joint configuration. */
 export interface ConfChange {
   readonly transition: 'auto' | 'joint-implicit' | 'joint-explicit';
   readonly changes: readonly ConfChangeSingle[];
@@ -295,9 +293,7 @@ export interface RawNodeApi {
   tellCommit(): void;
   /** 'dropped' if there is no leader, or if too many reads are pending */
   readIndex(context: string): 'accepted' | 'dropped';
-  /**
-   * Works even if our disk is stuck, as only the target needs a complete log. Gives up after an election timeout.
-   */
+  /** Works even if our disk is stuck, as only the target needs a complete log. Gives up after an election timeout. */
   transferLeadership(to: NodeId, reason?: string): void;
   /** The responsive voter with the longest log; '' if there is none, or if we do not lead. */
   bestSuccessor(): NodeId;

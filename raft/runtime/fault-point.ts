@@ -23,7 +23,5 @@ export const raftFaultPoints = [
 
 export type RaftFaultPoint = (typeof raftFaultPoints)[number];
 
-/**
- * A hook that the member awaits at each fault point. The member handles a rejection like a disk or network error.
- */
+/** A hook that the member awaits at each fault point. The member handles a rejection like a disk or network error. */
 export type ReachFaultPoint<P extends string = RaftFaultPoint> = (point: P) => Promise<void> | undefined;

@@ -1,6 +1,4 @@
-/**
- * A leader must step down if its appends do not reach a majority, but not if slow disks merely delay them.
- */
+/** A leader must step down if its appends do not reach a majority, but not if slow disks merely delay them. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import { inMacroTask } from '../simulator/testing/settle.ts';

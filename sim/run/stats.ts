@@ -56,9 +56,7 @@ function table(title: string, rows: readonly [string, number][]): string[] {
   return [title, ...lines, ''];
 }
 
-/**
- * Formats what a run covered: the counts of all faults (even if 0), operations, outcomes and other events.
- */
+/** Formats what a run covered: the counts of all faults (even if 0), operations, outcomes and other events. */
 export function coverageTable(counts: Counts, faultNames: readonly string[]): string {
   const faults = faultNames.map((name): [string, number] => [name, counts[`fault ${name}`] ?? 0]);
   return [

@@ -226,9 +226,7 @@ export interface LinkFaults {
   /** a frame's latency is this minimum plus a random delay, which averages `latencyMeanMs` but can be long */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
-  /**
-   * the chance that a frame is lost and retransmitted, which delays it and all later frames by 200 ms or more
-   */
+  /** the chance that a frame is lost and retransmitted, which delays it and all later frames by 200 ms or more */
   readonly loss: number;
   /** the chance, per frame, that the connection breaks */
   readonly breaks: number;

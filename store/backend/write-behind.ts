@@ -100,9 +100,7 @@ export class WriteBehind {
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
-  /**
-   * Queues the staged changes under log index `index`. If the buffer is full, returns a promise to await.
-   */
+  /** Queues the staged changes under log index `index`. If the buffer is full, returns a promise to await. */
   commit(index: number): void | Promise<void> {
     this.#committed = index;
     const staged = this.#staged;

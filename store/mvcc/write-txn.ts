@@ -147,9 +147,7 @@ interface TxnPlan {
   readonly nested: readonly (TxnPlan | undefined)[];
 }
 
-/**
- * Throws if the revision is compacted or in the future. 0 means the latest. The compaction revision is readable.
- */
+/** Throws if the revision is compacted or in the future. 0 means the latest. The compaction revision is readable. */
 export function checkRevision(base: Pick<TxnBase, 'revision' | 'compactRevision'>, revision: number): void {
   if (revision <= 0) return;
   if (revision > base.revision) throw new MvccError('future-revision');

@@ -61,9 +61,7 @@ export interface ConnectionOptions<Stream extends ServedStream, Head> extends An
   readonly streams: StreamTable<Stream, Head>;
   readonly readHead: ReadHead<Head>;
   readonly nowMs: () => number;
-  /**
-   * called when the server sends GOAWAY. Setting this option makes the connection act as a client
-   */
+  /** called when the server sends GOAWAY. Setting this option makes the connection act as a client */
   readonly onGoAway?: (lastStreamId: number) => void;
 }
 

@@ -366,7 +366,5 @@ const etcdserverpb = `syntax = "proto3";\npackage etcdserverpb;\n${kv}${watch}${
 /** The protos that API servers use: keys, watches, leases and the state of members. */
 export const etcdCoreProto: readonly string[] = [mvccpb, etcdserverpb];
 
-/**
- * proto3 sources of mvccpb, authpb, etcdserverpb and the packages of etcd-services.ts, in dependency order.
- */
+/** proto3 sources of mvccpb, authpb, etcdserverpb and the packages of etcd-services.ts, in dependency order. */
 export const etcdProto: readonly string[] = [mvccpb, authpb, etcdserverpb, authService, ...servicesProto];

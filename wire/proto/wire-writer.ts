@@ -96,9 +96,7 @@ export class WireWriter {
     this.uint32(value ? 1 : 0);
   }
 
-  /**
-   * Clamps to the largest int64, because decoding rounds that value up to 2 ** 63, which would overflow here.
-   */
+  /** Clamps to the largest int64, because decoding rounds that value up to 2 ** 63, which would overflow here. */
   int64(value: number): void {
     if (value >= 0 && value < two32) this.uint32(value);
     else if (value >= 2 ** 63) this.uint64Big(2n ** 63n - 1n);

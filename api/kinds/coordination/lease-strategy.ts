@@ -1,9 +1,7 @@
 import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
 import { isQualifiedName } from '../../meta/names.ts';
 
-/**
- * Elects the candidate with the oldest emulated version, so that all other candidates can read the leader's writes.
- */
+/** Elects the candidate with the oldest emulated version, so that all other candidates can read the leader's writes. */
 export const oldestEmulationVersion = 'OldestEmulationVersion';
 
 /**

@@ -34,9 +34,7 @@ export function casesOf(seed: number): { policy: KubeObject[]; cases: Case[] } {
 const tokenOf = (client: string, seed: number): string =>
   client === 'admin' ? client : `${seed}-${client.replaceAll(':', '-')}`;
 
-/**
- * Returns the text of --token-auth-file. Uids differ by seed, as Kubernetes caches impersonation checks per user.
- */
+/** Returns the text of --token-auth-file. Uids differ by seed, as Kubernetes caches impersonation checks per user. */
 export function tokenFile(seeds: readonly number[]): string {
   const linesOf = (seed: number): string[] =>
     Object.entries(clients).map(([name, groups]) => `${tokenOf(name, seed)},${name},${seed},"${groups.join(',')}"`);

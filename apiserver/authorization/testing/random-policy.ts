@@ -1,6 +1,4 @@
-/**
- * Generates roles and bindings from a small vocabulary, so that rules often match requests, or almost match them.
- */
+/** Generates roles and bindings from a small vocabulary, so that rules often match requests, or almost match them. */
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { PolicyRule, Subject } from '../../../api/types/rbac-v1.ts';
 import type { Random } from '../../../base/random.ts';

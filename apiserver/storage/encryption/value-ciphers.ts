@@ -2,9 +2,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa';
 
-/**
- * `at` is the value's etcd key. Some ciphers authenticate it, so that a value cannot be moved to another etcd key.
- */
+/** `at` is the value's etcd key. Some ciphers authenticate it, so that a value cannot be moved to another etcd key. */
 export interface ValueCipher {
   seal(plain: Uint8Array, at: string): Uint8Array;
   /** decrypts a value; throws if it was tampered with, or encrypted with a different encryption key */

@@ -53,9 +53,7 @@ function uint32(value: number): Buffer {
   return bytes;
 }
 
-/**
- * Runs a follower. It receives entries (length, index, requests), syncs them, and responds with the last index.
- */
+/** Runs a follower. It receives entries (length, index, requests), syncs them, and responds with the last index. */
 function follow(socket: Socket): void {
   read(socket, (bytes) => {
     let at = 0;

@@ -2,9 +2,7 @@ import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { openAt } from '../../../controllers/cloud/local/open-ports.ts';
 import { isHttps, tcpPortsOf, webPortOf } from './web-port.ts';
 
-/**
- * Matches an appProtocol or port name, such as `postgres` or `tcp-admin`, whose protocol browsers do not speak.
- */
+/** Matches an appProtocol or port name, such as `postgres` or `tcp-admin`, whose protocol browsers do not speak. */
 const notForBrowsers = /^(tcp|tls|grpc|mongo|mysql|postgres|postgresql|redis|amqp|kafka|mqtt|ldap|smtp|ssh)\b/i;
 
 function urlOf(port: ServicePort, authority: string): string {

@@ -15,9 +15,7 @@ const host = '127.0.0.1';
 /** The address that programs try first for `localhost`. */
 const hostV6 = '::1';
 const portsMax = 1000;
-/**
- * The separate limit for ports on the nodes' IP addresses, where each NodePort needs one port per node.
- */
+/** The separate limit for ports on the nodes' IP addresses, where each NodePort needs one port per node. */
 const portsOfNodesMax = 4000;
 /** The maximum number of connections across all ports. */
 const connectionsMax = 5000;
@@ -166,9 +164,7 @@ class OpenPorts {
   }
 }
 
-/**
- * Opens ports on this machine at the request of cluster components. The ports stay open while a component restarts.
- */
+/** Opens ports on this machine at the request of cluster components. The ports stay open while a component restarts. */
 export async function servePorts(
   { runDir }: Pick<Layout, 'runDir'>,
   options: PortSocketOptions,

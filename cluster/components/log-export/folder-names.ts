@@ -1,9 +1,7 @@
 import { statSync } from 'node:fs';
 import { namesIn } from '../../state/folders/folder-content.ts';
 
-/**
- * A listing is cached only once the folder's mtime is this old, because two quick changes may get the same mtime.
- */
+/** A listing is cached only once the folder's mtime is this old, because two quick changes may get the same mtime. */
 const settledMs = 1000;
 
 /** Caches folder listings by mtime, because a node has many log folders and they rarely change. */

@@ -290,9 +290,7 @@ export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   }
 }
 
-/**
- * Returns the leader change with the highest term. Prefers the new leader's report, which says why it campaigned.
- */
+/** Returns the leader change with the highest term. Prefers the new leader's report, which says why it campaigned. */
 export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   const changes = replicas.flatMap((replica) => {
     const change = replica.lastLeaderChange;

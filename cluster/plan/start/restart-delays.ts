@@ -10,9 +10,7 @@ interface Crashes {
   lastSeenMs: number;
 }
 
-/**
- * Decides when crashed components restart. The delay starts at 1 s and doubles with each crash, up to 2 minutes.
- */
+/** Decides when crashed components restart. The delay starts at 1 s and doubles with each crash, up to 2 minutes. */
 export class RestartDelays {
   readonly #crashes = new Map<string, Crashes>();
 

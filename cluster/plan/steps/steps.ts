@@ -1,6 +1,4 @@
-/**
- * All kinds of steps. Each kind is defined in another file of this folder, with its fields, description and action.
- */
+/** All kinds of steps. Each kind is defined in another file of this folder, with its fields, description and action. */
 import * as machines from './machine-steps.ts';
 import * as members from './member-steps.ts';
 import * as starts from './start-steps.ts';

@@ -121,9 +121,7 @@ function resolve(document: Document, reading: Reading): void {
   });
 }
 
-/**
- * Parses a cluster.yaml. Errors read `file:line: reason`. Appends the keys that the file sets to `given`.
- */
+/** Parses a cluster.yaml. Errors read `file:line: reason`. Appends the keys that the file sets to `given`. */
 export function parseClusterConfig(source: string, path: string, given: string[] = []): ClusterConfig {
   const lines = new LineCounter();
   const reading: Reading = { path, lines, targets: new Map(), given, values: 0 };

@@ -24,9 +24,7 @@ export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): s
   return [...new Set(paths.map((path) => resolve(path)))];
 }
 
-/**
- * Chooses which file to write, like kubectl and kind: the first path that exists, or the last path if none exists.
- */
+/** Chooses which file to write, like kubectl and kind: the first path that exists, or the last path if none exists. */
 export const placeToWrite = (paths: readonly string[]): string =>
   paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';
 

@@ -30,9 +30,7 @@ const fieldOfFlag: Readonly<Record<string, FieldName>> = {
   'system-reserved': 'systemReserved',
 };
 
-/**
- * Converts a flag's value to its field's type. An invalid value stays a string, which later fails validation.
- */
+/** Converts a flag's value to its field's type. An invalid value stays a string, which later fails validation. */
 function typed(name: FieldName, text: string): unknown {
   const { fallback, show } = fields[name];
   const like = show(fallback as never);

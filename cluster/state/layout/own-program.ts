@@ -30,9 +30,7 @@ export function ownProgram(): OwnProgram {
   return isKuorum ? { file: started, flags } : { file: installed, flags: [] };
 }
 
-/**
- * Returns a fingerprint of the installed Kuorum and Node.js. It changes even if the same version is reinstalled.
- */
+/** Returns a fingerprint of the installed Kuorum and Node.js. It changes even if the same version is reinstalled. */
 export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
 
 /** Returns the folders that must be visible inside a node, so that it can run Kuorum. */

@@ -11,9 +11,7 @@ export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPat
   return { ...pairPathsIn(pkiDir, name), ca: ca && join(pkiDir, `${ca}.crt`) };
 }
 
-/**
- * Reads a certificate and its key. `current()` returns the latest renewed pair. `ca` names the CA to trust.
- */
+/** Reads a certificate and its key. `current()` returns the latest renewed pair. `ca` names the CA to trust. */
 export const renewedPair = (layout: Layout, name: string, log: Log, ca?: CaName): ReturnType<typeof tlsFromFiles> =>
   tlsFromFiles(pairPaths(layout, name, ca), log);
 

@@ -6,9 +6,7 @@ export const shutdownTaint = 'node.cloudprovider.kubernetes.io/shutdown';
 
 const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === shutdownTaint) === true;
 
-/**
- * True for an initialized node that is not ready or has the shutdown taint. The controller checks only such nodes.
- */
+/** True for an initialized node that is not ready or has the shutdown taint. The controller checks only such nodes. */
 export const needsCheck = (node: Node): boolean =>
   (!isReady(node) || isTainted(node)) && !node.spec?.taints?.some(({ key }) => key === uninitializedTaint);
 

@@ -138,9 +138,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   return { notes, dueMs, waitMs };
 }
 
-/**
- * The name encodes the due minute, so a retry (after a restart, or by another replica) finds the existing Job.
- */
+/** The name encodes the due minute, so a retry (after a restart, or by another replica) finds the existing Job. */
 const jobName = (cronJob: CronJob, dueMs: number): string =>
   `${cronJob.metadata?.name ?? ''}-${Math.floor(dueMs / 60_000)}`;
 

@@ -16,9 +16,7 @@ interface Model {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);
 
-/**
- * A Deployment whose ReplicaSets lag behind, whose pods fail at random, and whose spec can change at any time.
- */
+/** A Deployment whose ReplicaSets lag behind, whose pods fail at random, and whose spec can change at any time. */
 class Simulation {
   readonly models: Model[] = [];
   readonly log: string[] = [];

@@ -53,9 +53,7 @@ export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
   return slices.flatMap(({ spec }) => (spec.pool.generation === generation ? (spec.devices ?? []) : []));
 }
 
-/**
- * Returns when a taint forces pods to stop using a device; undefined if the taint is tolerated forever.
- */
+/** Returns when a taint forces pods to stop using a device; undefined if the taint is tolerated forever. */
 function dueMsOf(
   taint: DeviceTaint,
   tolerations: readonly DeviceToleration[] = [],

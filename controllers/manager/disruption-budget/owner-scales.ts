@@ -16,9 +16,7 @@ export interface OwnerScale {
   readonly replicas: number;
 }
 
-/**
- * Finds the desired replica counts of pods' owners. Supports any kind with `/scale`, including custom kinds.
- */
+/** Finds the desired replica counts of pods' owners. Supports any kind with `/scale`, including custom kinds. */
 export class OwnerScales {
   readonly #client: ControllerContext['client'];
   readonly #served: ServedKinds;

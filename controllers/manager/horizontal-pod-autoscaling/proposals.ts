@@ -121,9 +121,7 @@ export const proposeForAverage = (view: PodsView, samples: Samples, target: bigi
     assumed: () => target,
   });
 
-/**
- * Proposes replicas for a target of type `Value`. It assumes that each ready pod contributes equally to `usage`.
- */
+/** Proposes replicas for a target of type `Value`. It assumes that each ready pod contributes equally to `usage`. */
 export function proposeForValue({ pods, wanted, tolerances }: PodsView, usage: bigint, target: bigint): Proposal {
   const ratio = Number(usage) / Number(target);
   if (wanted === 0) return { usage, replicas: rounded(ratio) };

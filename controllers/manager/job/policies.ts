@@ -8,9 +8,7 @@ import type {
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { IndexSet } from './index-set.ts';
 
-/**
- * A podFailurePolicy's verdict on a failed pod. If no rule matches, it has no `action`, and backoffLimit applies.
- */
+/** A podFailurePolicy's verdict on a failed pod. If no rule matches, it has no `action`, and backoffLimit applies. */
 export interface FailureVerdict {
   readonly action?: PodFailurePolicyAction;
   /** the reason, if the whole Job fails */

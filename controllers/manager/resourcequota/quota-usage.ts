@@ -18,9 +18,7 @@ import { countedResource } from './plan.ts';
 /** Usage is recounted after this delay, as our caches may still lack objects that quota admission has counted. */
 export const secondCheckMs = 2_000;
 
-/**
- * Computes the usage of quotas. Enqueues a namespace's quotas when a counted object is deleted or uses less quota.
- */
+/** Computes the usage of quotas. Enqueues a namespace's quotas when a counted object is deleted or uses less quota. */
 export class QuotaUsage implements Source {
   readonly #context: ControllerContext;
   readonly #quotas: Lister<ResourceQuota>;

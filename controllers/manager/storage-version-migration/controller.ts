@@ -11,9 +11,7 @@ import { watch } from '../watch.ts';
 import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } from './plan.ts';
 
 const pageItems = 500;
-/**
- * How long after its creation a migration waits for the API server to serve the resource, before it fails.
- */
+/** How long after its creation a migration waits for the API server to serve the resource, before it fails. */
 const unservedMsMax = 60_000;
 
 /** True if the server is busy or unreachable, or a list's continue token expired. The migration then restarts later. */

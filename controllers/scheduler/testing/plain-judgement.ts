@@ -1,6 +1,4 @@
-/**
- * A reference implementation of InterPodAffinity and PodTopologySpread for tests. It scans all pods on each call.
- */
+/** A reference implementation of InterPodAffinity and PodTopologySpread for tests. It scans all pods on each call. */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';

@@ -4,9 +4,7 @@ import type { Level } from '../state-words.ts';
 export interface Cause {
   /** causes with the same id, on objects with the same top owner, are reported as one problem */
   readonly id: string;
-  /**
-   * level `good` means only a note: the state is probably intended, or a suspicious setting does no visible harm
-   */
+  /** level `good` means only a note: the state is probably intended, or a suspicious setting does no visible harm */
   readonly level: Level;
   /** the text printed after the object's name, such as `cannot start: its image does not exist` */
   readonly what: string;

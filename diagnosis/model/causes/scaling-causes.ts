@@ -44,9 +44,7 @@ const scalingRules: readonly Rule[] = [
 
 const apiServiceKind = 'apiservices.apiregistration.k8s.io';
 
-/**
- * Advises installing a metrics adapter if a custom or external metric is missing and no APIService serves its API.
- */
+/** Advises installing a metrics adapter if a custom or external metric is missing and no APIService serves its API. */
 function adapterAdvice(reason: string | undefined, cluster: ClusterView): string | undefined {
   const type = /^FailedGet(External|Pods|Object)Metric/.exec(reason ?? '')?.[1];
   const group = `${type === 'External' ? 'external' : 'custom'}.metrics.k8s.io`;

@@ -89,9 +89,7 @@ export function refusedAdvice(suspect: Suspect, line: string): string {
     : `Look at the Service ${nameOf(service)} first. It has no ready pod.`;
 }
 
-/**
- * Explains host names that do not resolve because the Service is misspelt, missing, or in another namespace.
- */
+/** Explains host names that do not resolve because the Service is misspelt, missing, or in another namespace. */
 export function hostMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   if (!cluster.knows(kindIds.Service, namespaceOf(pod))) return [];

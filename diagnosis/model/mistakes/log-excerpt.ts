@@ -7,9 +7,7 @@ const errorLine = /^\S*(Error|Exception)\b|^(Caused by|Exception in|panic|fatal 
 
 export const isStackFrame = (line: string): boolean => /^\s+(at |File "|from |\.\.\. \d+ )|^\t\//.test(line);
 
-/**
- * Returns at most `count` lines: the end of the log, preceded by the log's last error if the end omits it.
- */
+/** Returns at most `count` lines: the end of the log, preceded by the log's last error if the end omits it. */
 export function excerptOfLog(lines: readonly string[], count: number): readonly string[] {
   const at = lines.findLastIndex((line) => errorLine.test(line));
   if (at < 0 || at >= lines.length - count) return lines.slice(-count);

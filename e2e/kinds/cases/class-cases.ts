@@ -19,9 +19,7 @@ const mount = { name: 'own', mountPath: '/var/run/secrets/kubernetes.io/servicea
 const enforced = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
 const mirror = { 'kubernetes.io/config.mirror': 'x' };
 
-/**
- * Cases in which admission adds default classes, service accounts, taints and finalizers, or refuses an object.
- */
+/** Cases in which admission adds default classes, service accounts, taints and finalizers, or refuses an object. */
 export const classGroup: KindGroup = {
   name: 'classes',
   cases: [

@@ -24,9 +24,7 @@ function ended(container: Container, attempt: number, end: ContainerStateTermina
   return [{ container, attempt, id, startedAtMs: msOf(startedAt), end: { atMs: msOf(finishedAt), exitCode } }];
 }
 
-/**
- * Returns a container's last two runs. For a waiting container, only the run in `lastState` is known.
- */
+/** Returns a container's last two runs. For a waiting container, only the run in `lastState` is known. */
 function runsOf(container: Container, status: ContainerStatus): EarlierContainer[] {
   const { state = {}, lastState, restartCount } = status;
   const id = idOf(status.containerID);

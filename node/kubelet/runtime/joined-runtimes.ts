@@ -44,9 +44,7 @@ function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
   return asksForSimulation((sandboxConfig ?? config ?? image)?.annotations);
 }
 
-/**
- * Merges both runtimes' events. Ends when either stream ends, so that the caller reconnects to a restarted runtime.
- */
+/** Merges both runtimes' events. Ends when either stream ends, so that the caller reconnects to a restarted runtime. */
 async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
   const queue = new MessageQueue<ContainerEvent>();
   const { controller: ending, unlink } = linkedAbort([signal]);

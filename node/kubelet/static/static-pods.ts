@@ -35,9 +35,7 @@ export interface StaticPodsOptions {
   readonly runner: StaticPodRunner;
 }
 
-/**
- * Runs the pods that manifest files on this node define, even without an API server, and creates their mirror pods.
- */
+/** Runs the pods that manifest files on this node define, even without an API server, and creates their mirror pods. */
 export class StaticPods {
   readonly #options: StaticPodsOptions;
   /** the running pods by namespace and name */

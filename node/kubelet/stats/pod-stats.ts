@@ -20,9 +20,7 @@ export interface RuntimeUsage {
 }
 
 const timeOf = (ns: number): string => rfc3339(ns / 1e6);
-/**
- * Formats a timestamp with microseconds, because rounding to seconds would distort the rates that clients compute.
- */
+/** Formats a timestamp with microseconds, because rounding to seconds would distort the rates that clients compute. */
 const exactTimeOf = (ns: number): string => rfc3339Micro(ns / 1e6);
 
 /** Removes the fields that are undefined because the runtime did not measure them. */

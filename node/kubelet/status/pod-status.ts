@@ -103,9 +103,7 @@ const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): bo
     return found !== undefined && isRunning(found) && resizeOf(input, container, found) !== undefined;
   });
 
-/**
- * This condition is True while all containers restart because an exit matched a `RestartAllContainers` rule.
- */
+/** This condition is True while all containers restart because an exit matched a `RestartAllContainers` rule. */
 function allContainersRestarting({ pod, observed }: StatusInput, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };

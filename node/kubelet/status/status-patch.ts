@@ -44,9 +44,7 @@ function withDeleteDirectives(
 const inOrder = (status: { conditions?: { type: string }[] } | undefined): object | undefined =>
   status && { ...status, conditions: status.conditions?.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
 
-/**
- * True if `before` already has all values of `wanted`. Both are plain JSON; fields that `wanted` lacks are ignored.
- */
+/** True if `before` already has all values of `wanted`. Both are plain JSON; fields that `wanted` lacks are ignored. */
 function isSame(before: unknown, wanted: unknown): boolean {
   if (before === wanted) return true;
   if (Array.isArray(wanted)) {

@@ -16,9 +16,7 @@ export interface ProxyView extends NodeView {
   readonly podCidrs: readonly string[];
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
-  /**
-   * cluster IPs that get no rules while they have no endpoints, so that a fallback (the built-in DNS) can answer
-   */
+  /** cluster IPs that get no rules while they have no endpoints, so that a fallback (the built-in DNS) can answer */
   readonly answeredElsewhere?: readonly string[];
   /** false if the kernel lacks nft_hash, without which existing UDP flows keep going to removed endpoints */
   readonly hasHashes?: boolean;

@@ -138,9 +138,7 @@ export class PodNetwork {
     };
   }
 
-  /**
-   * `cidr` is one range, or an IPv4 and an IPv6 range joined by a comma. `taken` lists running pods' addresses.
-   */
+  /** `cidr` is one range, or an IPv4 and an IPv6 range joined by a comma. `taken` lists running pods' addresses. */
   async setPodCidr(cidr: string, taken: readonly string[]): Promise<void> {
     if (cidr === '' || cidr === this.podCidr) return;
     const addresses = new PodAddresses(cidr);

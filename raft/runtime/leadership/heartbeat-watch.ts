@@ -8,9 +8,7 @@ const lateHeartbeats = 4;
 /** An idle leader sends heartbeats less often. Gaps up to this multiple of the idle interval cause no warning. */
 const restingShareMax = 1.5;
 
-/**
- * Measures the gaps between the heartbeats that a follower receives. Long gaps help explain unexpected elections.
- */
+/** Measures the gaps between the heartbeats that a follower receives. Long gaps help explain unexpected elections. */
 export class HeartbeatWatch {
   readonly #clock: Clock;
   readonly #log: Log;

@@ -4,9 +4,7 @@ import type { NodeId } from '../../core/types.ts';
 /** The number of ticks after an election by which every live peer should have responded to the new leader. */
 const settledTicks = 8;
 
-/**
- * Records how long each peer has been connected and when it last answered, for etcd's checks of membership changes.
- */
+/** Records how long each peer has been connected and when it last answered, for etcd's checks of membership changes. */
 export class PeerLinks {
   readonly #clock: Clock;
   readonly #since = new Map<NodeId, number>();

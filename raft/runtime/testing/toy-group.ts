@@ -123,9 +123,7 @@ export class ToyGroup {
     return [...this.live.values()].find(({ member }) => member.status().role !== 'leader')!;
   }
 
-  /**
-   * Repeats the proposal until the node has applied the value, because a proposal can be lost in a leader change.
-   */
+  /** Repeats the proposal until the node has applied the value, because a proposal can be lost in a leader change. */
   async write(node: ToyNode, value: string, timeoutMs = defaultTimeoutMs): Promise<void> {
     let askAgainAt = 0;
     const isApplied = (): true | undefined => {

@@ -1,6 +1,4 @@
-/**
- * Sends one request to a peer port and returns its response. Rejects on a GrpcError or a timeout.
- */
+/** Sends one request to a peer port and returns its response. Rejects on a GrpcError or a timeout. */
 export type CallPeer = (url: string, path: string, request: object, timeoutMs: number) => Promise<object>;
 
 export interface LeaseTimeRequest {

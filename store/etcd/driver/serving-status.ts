@@ -2,9 +2,7 @@
 export const servingStatus = { unknown: 0, serving: 1, notServing: 2, serviceUnknown: 3 } as const;
 export type ServingStatus = (typeof servingStatus)[keyof typeof servingStatus];
 
-/**
- * Each service's status, and its listeners. As in etcd, the only service name is '', which means the whole server.
- */
+/** Each service's status, and its listeners. As in etcd, the only service name is '', which means the whole server. */
 export class ServingStatuses {
   readonly #byService = new Map<string, ServingStatus>([['', servingStatus.serving]]);
   readonly #listeners = new Set<() => void>();

@@ -42,9 +42,7 @@ export interface EtcdMemberOptions {
    * cluster's member list by its peer URLs
    */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
-  /**
-   * the founding members in `initialCluster`, which determine the cluster id; default all. The others join later
-   */
+  /** the founding members in `initialCluster`, which determine the cluster id; default all. The others join later */
   readonly founders?: readonly string[];
   readonly initialClusterToken?: string;
   readonly heartbeatMs?: number;

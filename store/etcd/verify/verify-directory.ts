@@ -19,9 +19,7 @@ export interface VerifyReport {
   readonly faults: readonly Fault[];
   /** the member and cluster that the data belongs to; undefined if the directory does not record them */
   readonly identity: Identity | undefined;
-  /**
-   * why comparing the log with the store was inconclusive; absent if it gave a result or was not attempted
-   */
+  /** why comparing the log with the store was inconclusive; absent if it gave a result or was not attempted */
   readonly notCompared?: string;
   /** true if the store records that this member was removed from its cluster */
   readonly removed?: boolean;

@@ -136,9 +136,7 @@ void t.test('plain HTTP/2 on the same port reaches the HTTP handler, or gets 415
   t.match(await get(failing.url), { status: 500, text: /a bug/ });
 });
 
-/**
- * Sends bytes and returns the error code of the server's GOAWAY; undefined if the server sent no GOAWAY.
- */
+/** Sends bytes and returns the error code of the server's GOAWAY; undefined if the server sent no GOAWAY. */
 function goAwayAfter(port: number, bytes: Buffer): Promise<number | undefined> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');

@@ -218,9 +218,7 @@ export class CsiVolumes {
     };
   }
 
-  /**
-   * Stages the volume if the driver needs that. It first writes vol_data.json, for unmounting after a restart.
-   */
+  /** Stages the volume if the driver needs that. It first writes vol_data.json, for unmounting after a restart. */
   async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
     const { wanted, socket, stagingPath, targetPath } = mounting;
     const { source } = wanted;
