@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { TLSSocket } from 'node:tls';
+import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { systemRandom } from '../../base/random.ts';
@@ -63,7 +64,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
   readonly #options: Http2Options;
   readonly #writer: ResponseWriter;
   readonly #connection: Connection<RequestStream, ApiHead>;
-  readonly #streams = new Map<number, RequestStream>();
+  readonly #streams = new InFlight<number, RequestStream>();
   #unfinishedBytes = 0;
   #isLeaving = false;
   /** when the connection became idle, on the monotonic clock; Infinity while a request is open */

@@ -1,3 +1,4 @@
+import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 
 /** A response that the client has not completely read. */
@@ -18,7 +19,7 @@ const periodMsMax = 5_000;
  * One periodic check of all responses is cheaper than a timer for each.
  */
 export class SlowReaders {
-  readonly #answers = new Set<OpenAnswer>();
+  readonly #answers = new InFlight<OpenAnswer, OpenAnswer>();
   #cancel = (): void => {};
 
   /** Starts the periodic check. `limitMs` is the lowest `timeoutMs` that any response can have. */
@@ -28,7 +29,7 @@ export class SlowReaders {
   }
 
   add(answer: OpenAnswer): void {
-    this.#answers.add(answer);
+    this.#answers.set(answer, answer);
   }
 
   delete(answer: OpenAnswer): void {
@@ -37,7 +38,7 @@ export class SlowReaders {
 
   #check(): void {
     const nowMs = systemClock.monotonicMs();
-    for (const answer of this.#answers) {
+    for (const answer of this.#answers.values()) {
       const { waitsSinceMs, timeoutMs } = answer;
       if (waitsSinceMs !== undefined && nowMs - waitsSinceMs > timeoutMs) answer.cut();
     }

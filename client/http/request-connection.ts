@@ -1,4 +1,5 @@
 import type { TLSSocket } from 'node:tls';
+import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 import { headerBytes } from '../../base/http/header-bytes.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -75,7 +76,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   readonly #authority: string;
   readonly #writer: RequestWriter<Exchange>;
   readonly #connection: Connection<Exchange, AnswerHead>;
-  readonly #exchanges = new Map<number, Exchange>();
+  readonly #exchanges = new InFlight<number, Exchange>();
   /** called when the next data arrives from the server, or with an error if none will come */
   #listeners: ((error?: Error) => void)[] = [];
   #isClosing = false;

@@ -1,4 +1,5 @@
 import type { SecureContext } from 'node:tls';
+import { InFlight } from '../../base/in-flight.ts';
 import type { Clock } from '../../base/clock.ts';
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { Http1Connections } from './http1-connections.ts';
@@ -33,7 +34,7 @@ export class ServerConnection {
   readonly #loadHttp1: () => Promise<Http1Connections>;
   #http1: Promise<Http1Connections> | undefined;
   readonly #probeAfterMs: number;
-  readonly #exchanges = new Set<Exchange>();
+  readonly #exchanges = new InFlight<Exchange, Exchange>();
   #heardAtMs = 0;
   #cancelProbe: (() => void) | undefined;
   #downUntilMs = 0;
@@ -77,7 +78,7 @@ export class ServerConnection {
       this.#heardAtMs = this.#clock.monotonicMs();
       this.#scheduleProbe(this.#probeAfterMs);
     }
-    this.#exchanges.add(exchange);
+    this.#exchanges.set(exchange, exchange);
     return () => {
       this.#exchanges.delete(exchange);
       if (this.#exchanges.size === 0) {
@@ -93,7 +94,7 @@ export class ServerConnection {
     this.#http2?.close();
     await (await this.#http1)?.close();
     // end the remaining requests: with a proxy, undici loses track of those that began before a certificate renewal
-    for (const exchange of this.#exchanges) exchange.abandon(new Error('the client is closed'));
+    for (const exchange of this.#exchanges.values()) exchange.abandon(new Error('the client is closed'));
   }
 
   #scheduleProbe(delayMs: number): void {
@@ -120,7 +121,7 @@ export class ServerConnection {
       this.heard();
     } catch {
       this.markDown(this.#probeAfterMs);
-      for (const exchange of this.#exchanges) exchange.abandon(new ServerSilentError(this.url));
+      for (const exchange of this.#exchanges.values()) exchange.abandon(new ServerSilentError(this.url));
       this.#http2?.reset();
     } finally {
       cancel();

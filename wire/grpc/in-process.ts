@@ -1,3 +1,4 @@
+import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 import { waitForExclusiveTurn } from '../../base/time/slices.ts';
 import { MessageQueue } from './frames/message-queue.ts';
@@ -170,7 +171,7 @@ class InProcessCalls {
   readonly #methods: Methods;
   readonly #caller: Caller;
   readonly #onClosed: () => void;
-  readonly #cuts = new Set<() => void>();
+  readonly #cuts = new InFlight<() => void, () => void>();
   #closed = false;
 
   constructor(methods: Methods, caller: Caller, onClosed: () => void) {
@@ -200,7 +201,7 @@ class InProcessCalls {
       const cancelTimer = systemClock.after(timeoutMs, () =>
         giveUp(new GrpcError(grpcCode.deadlineExceeded, 'context deadline exceeded')),
       );
-      this.#cuts.add(cutIt);
+      this.#cuts.set(cutIt, cutIt);
       const handled = (async (): Promise<Uint8Array> =>
         method.response.encode(await method.handle(method.request.decode(request), context)))();
       handled.then(
@@ -216,7 +217,7 @@ class InProcessCalls {
     const cutIt = (): void => stream.finish(this.#closed ? refused() : cut());
     const onOver = (): void => void this.#cuts.delete(cutIt);
     const stream = new Stream(this.#caller, metadata, { method, listener, onOver });
-    this.#cuts.add(cutIt);
+    this.#cuts.set(cutIt, cutIt);
     if (this.#closed) cutIt();
     else
       method.handle(stream).then(
@@ -227,7 +228,7 @@ class InProcessCalls {
   }
 
   close(): void {
-    for (const cutIt of this.#cuts) cutIt();
+    for (const cutIt of this.#cuts.values()) cutIt();
     this.#closed = true;
     this.#onClosed();
   }

@@ -167,11 +167,13 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   flushSoon(): void {
     if (this.#flushPlanned) return;
     this.#flushPlanned = true;
-    this.#soon(() => {
-      this.#flushPlanned = false;
-      this.flush();
-    });
+    this.#soon(this.#plannedFlush);
   }
+
+  readonly #plannedFlush = (): void => {
+    this.#flushPlanned = false;
+    this.flush();
+  };
 
   /** Writes a header block, split into several frames if it is long. `flags` may contain END_STREAM. */
   protected head(streamId: number, fields: Buffer, flags = 0): void {

@@ -1,3 +1,4 @@
+import { InFlight } from '../../../base/in-flight.ts';
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
@@ -60,9 +61,9 @@ export class Proposer {
   readonly #options: ProposerOptions;
   readonly #clock: Clock;
   readonly #sweeps: DeadlineTimer;
-  readonly #pending = new Map<number, PendingEntry>();
+  readonly #pending = new InFlight<number, PendingEntry>();
   /** entries in flight, keyed and ordered by `PendingEntry.proposal` */
-  readonly #inFlight = new Map<number, PendingEntry>();
+  readonly #inFlight = new InFlight<number, PendingEntry>();
   #node: RaftNode | undefined;
   #stopListening = (): void => {};
   #batch: { commands: Uint8Array[]; waiters: Waiter[]; bytes: number } = { commands: [], waiters: [], bytes: 0 };
@@ -114,7 +115,7 @@ export class Proposer {
     if (this.#stopped) return Promise.reject(etcdError('stopped'));
     const bytes = commandCodec.encode(command);
     if (bytes.length > this.#options.maxRequestBytes) return Promise.reject(etcdError('request-too-large'));
-    const overtaken = this.#sequence - this.#oldest() >= pendingEntriesMax;
+    const overtaken = this.#sequence - (this.#pending.oldest?.sequence ?? this.#sequence) >= pendingEntriesMax;
     const tooMany = this.#waiting >= pendingCommandsMax || this.#waitingBytes >= pendingBytesMax;
     if (tooMany || overtaken) return Promise.reject(etcdError('too-many-requests'));
     this.#waiting++;
@@ -164,9 +165,8 @@ export class Proposer {
    * been applied before `proposal`.
    */
   #markLostBefore(proposal: number): void {
-    for (const [number, entry] of this.#inFlight) {
-      if (number >= proposal) break;
-      this.#inFlight.delete(number);
+    for (let entry = this.#inFlight.oldest; entry && entry.proposal < proposal; entry = this.#inFlight.oldest) {
+      this.#inFlight.delete(entry.proposal);
       entry.proposal = 0;
       this.#hasBacklog = true;
     }
@@ -184,11 +184,6 @@ export class Proposer {
     this.#stopListening();
     this.#flush();
     for (const entry of this.#pending.values()) this.#giveUp(entry, etcdError('stopped'));
-  }
-
-  #oldest(): number {
-    for (const sequence of this.#pending.keys()) return sequence; // keys are in the order of insertion
-    return this.#sequence;
   }
 
   #flush(): void {
@@ -261,7 +256,7 @@ export class Proposer {
    * other entries that were lost.
    */
   #repeatOldest(now: number): void {
-    const [oldest] = this.#pending.values();
+    const { oldest } = this.#pending;
     if (
       oldest === undefined ||
       oldest.proposal === 0 ||

@@ -1,3 +1,4 @@
+import { InFlight } from '../../../base/in-flight.ts';
 import type { StreamTable } from '../../http2/connection.ts';
 import { errorCode, StreamError } from '../../http2/frame.ts';
 import type { DecodedBlock } from '../../http2/head-cache.ts';
@@ -45,7 +46,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   readonly peer: string;
   readonly #options: CallTableOptions;
   readonly #writer: AnswerWriter;
-  readonly #calls = new Map<number, Call>();
+  readonly #calls = new InFlight<number, Call>();
   #assemblingBytes = 0;
   #ended = false;
   #wentOutBytes = 0;

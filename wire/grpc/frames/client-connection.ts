@@ -1,5 +1,6 @@
 import { TLSSocket } from 'node:tls';
 import type { Socket } from 'node:net';
+import { InFlight } from '../../../base/in-flight.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { Connection, streamIdMax, type StreamTable } from '../../http2/connection.ts';
@@ -44,7 +45,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #socket: Socket;
   readonly #writer: ClientWriter;
   readonly #connection: Connection<ClientCall, CallEnd>;
-  readonly #calls = new Map<number, ClientCall>();
+  readonly #calls = new InFlight<number, ClientCall>();
   /** the assemblers of responses that span several frames */
   readonly #assemblers = new Map<ClientCall, MessageAssembler>();
   readonly #messageBytesMax: number;
