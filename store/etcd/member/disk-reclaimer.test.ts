@@ -19,12 +19,13 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   const state = { mvcc: { sizeBytes: 10 * mib, compactPending: true } };
   let disk = 500 * mib;
   let runs = 0;
+  let fails = false;
   const machine = {
     state,
     stopped: false,
     compactBackend: () => {
       runs++;
-      return Promise.resolve();
+      return fails ? Promise.reject(new Error('too many open files')) : Promise.resolve();
     },
   };
   const stop = startDiskReclaimer({
@@ -57,7 +58,12 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   disk = 500 * mib;
   t.equal(await pass(60_000), 4, 'not repeated within five minutes');
   t.equal(await pass(600_000), 5, 'repeated for the waste of those five minutes');
+  fails = true;
+  disk += 900 * mib;
+  t.equal(await pass(10_000), 6);
+  fails = false;
+  t.equal(await pass(3_600_000), 7, 'a failed rewrite is repeated');
   stop();
   disk += 900 * mib;
-  t.equal(await pass(3_600_000), 5);
+  t.equal(await pass(3_600_000), 7);
 });

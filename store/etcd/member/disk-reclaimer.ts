@@ -25,13 +25,13 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     const before = diskBytes();
     try {
       await machine.compactBackend();
+      leftBytes = diskBytes() - machine.state.mvcc.sizeBytes;
       log.info({ diskBytes: before, inUseBytes: machine.state.mvcc.sizeBytes }, 'rewrote the files of the store');
     } catch (error) {
       log.warn({ err: error }, 'could not rewrite the files of the store');
     } finally {
       busy = false;
       lastMs = clock.monotonicMs();
-      leftBytes = diskBytes() - machine.state.mvcc.sizeBytes;
     }
   };
   return clock.every(checkEveryMs, () => {
