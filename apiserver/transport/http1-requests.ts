@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
@@ -45,7 +46,7 @@ export class Http1Requests {
   readonly #options: Http1Options;
   readonly #arrivals = new WeakMap<IncomingMessage, IncomingRequest>();
   /** the requests whose body is still arriving, each with the number of bytes that its socket had read before */
-  readonly #uploads = new Map<IncomingMessage, number>();
+  readonly #uploads = new InFlight<IncomingMessage, { socket: Socket; before: number }>();
   #batch: (() => void)[] | undefined;
 
   constructor(intake: Intake, options: Http1Options) {
@@ -79,7 +80,7 @@ export class Http1Requests {
   }
 
   get uploads(): { unfinishedBytes: number; destroy(): void }[] {
-    return [...this.#uploads].map(([{ socket }, before]) => ({
+    return [...this.#uploads.values()].map(({ socket, before }) => ({
       unfinishedBytes: socket.bytesRead - before,
       destroy: () => socket.destroy(),
     }));
@@ -139,7 +140,7 @@ export class Http1Requests {
       const { raw } = request;
       request.headers = { 'content-type': undefined }; // hides the header from fastify only: our handlers check it
       const cancel = systemClock.after(this.#options.bodyTimeoutMs, () => raw.socket.destroy());
-      this.#uploads.set(raw, raw.socket.bytesRead);
+      this.#uploads.set(raw, { socket: raw.socket, before: raw.socket.bytesRead });
       const forget = (): void => {
         cancel();
         this.#uploads.delete(raw);
