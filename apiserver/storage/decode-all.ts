@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { Slices } from '../../base/time/slices.ts';
 import { CachedObject, textOf } from './cached-object.ts';
-import type { KeyValue } from './etcd-client.ts';
+import { UnreadableError, type KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
@@ -55,22 +55,26 @@ export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): P
   return objects;
 }
 
-/** Decodes objects in time slices. Without a codec, an invalid one becomes undefined, and the caller reports it. */
-export async function decodeEach(
+export type DecodedObjects = ReadonlyMap<KeyValue, CachedObject>;
+
+/** Decodes and converts objects in time slices. It omits unreadable ones, which the caller reports. */
+export async function decodeReadable(
   kvs: readonly KeyValue[],
   codec: ObjectCodec | undefined,
   clock: Clock,
-): Promise<(CachedObject | undefined)[]> {
-  if (codec !== undefined) return decodeAll(kvs, codec);
+): Promise<DecodedObjects> {
   const slices = new Slices(clock);
-  const objects: (CachedObject | undefined)[] = [];
+  const objects = new Map<KeyValue, CachedObject>();
   for (const kv of kvs) {
     try {
-      objects.push(CachedObject.decode(kv));
-    } catch {
-      objects.push(undefined);
+      objects.set(kv, CachedObject.decode(kv));
+    } catch (error) {
+      if (!(error instanceof UnreadableError)) throw error;
     }
     if (slices.isOver) await slices.next();
   }
-  return objects;
+  if (codec === undefined) return objects;
+  const readable = [...objects.keys()];
+  const converted = await decodeAll(readable, codec);
+  return new Map(readable.map((kv, i) => [kv, converted[i]!]));
 }

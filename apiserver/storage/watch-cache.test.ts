@@ -165,6 +165,27 @@ void t.test('an object that could not be decrypted returns once its key is known
   t.equal(cache.unreadable(prefix), undefined);
 });
 
+void t.test('an unreadable custom object does not hide the others', async (t) => {
+  const client = await storeWithObject();
+  const put = (name: string, text: string) =>
+    client.write({ guards: [], operations: [{ put: { key: prefix + name, value: Buffer.from(text) } }] });
+  await put('listed', '{"kind":');
+  const codec: ObjectCodec = {
+    fromStored: (objects) => objects.map((object) => ({ ...object, kind: 'Converted' })),
+    toStored: (object) => object,
+  };
+  const cache = await startCache(t, { client, codec });
+  let resets = 0;
+  cache.subscribe({ event: () => {}, reset: () => resets++ });
+  await put('watched', '{"kind":');
+  await cache.waitFor((await put('z', '{"kind":"ConfigMap"}')).revision, 60_000);
+  const kinds = [...cache.range(prefix)].map(({ object }) => object.kind);
+  const unreadable = cache.unreadable(prefix)?.values.map(({ key }) => key.slice(prefix.length));
+  t.strictSame(kinds, ['Converted', 'Converted']);
+  t.strictSame(unreadable, ['listed', 'watched']);
+  t.equal(resets, 0);
+});
+
 void t.test('a cache whose conversion keeps failing spends a small part of its time on tries', async (t) => {
   const clock = new TestClock();
   let busyMs = 0;

@@ -14,7 +14,7 @@ import {
   type StoreWatch,
 } from './etcd-client.ts';
 import { EventRing, type CacheEvent } from './event-ring.ts';
-import { decodeAll, decodeEach } from './decode-all.ts';
+import { decodeReadable, type DecodedObjects } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { OrderedMap } from './ordered-map.ts';
 import { PageReader } from './page-reader.ts';
@@ -36,8 +36,6 @@ export interface WatchCacheOptions {
   readonly eventsMax?: number;
   readonly codec?: ObjectCodec;
 }
-
-type DecodedObjects = ReadonlyMap<KeyValue, CachedObject | undefined>;
 
 interface Waiter {
   readonly revision: number;
@@ -269,21 +267,20 @@ export class WatchCache {
     for (;;) {
       const page = await this.#pages.read({ key, rangeEnd, revision });
       if (revision === 0) revision = page.revision;
-      if (this.#codec === undefined) {
-        for (const kv of page.kvs) {
-          this.#decodeInto(entries, kv);
-          if (slices.isOver) await slices.next();
-        }
-      } else for (const entry of await decodeAll(page.kvs, this.#codec)) entries.set(entry.key, entry);
+      const converted = this.#codec && (await decodeReadable(page.kvs, this.#codec, this.#clock));
+      for (const kv of page.kvs) {
+        this.#decodeInto(entries, kv, converted);
+        if (slices.isOver) await slices.next();
+      }
       if (!page.more || this.#stopped) return { entries, revision };
       key = `${page.kvs.at(-1)?.key ?? ''}\0`;
     }
   }
 
   /** Decodes an object into `entries`. An unreadable one is skipped and recorded, so that the others stay usable. */
-  #decodeInto(entries: OrderedMap<CachedObject>, kv: KeyValue): CachedObject | undefined {
+  #decodeInto(entries: OrderedMap<CachedObject>, kv: KeyValue, decoded?: DecodedObjects): CachedObject | undefined {
     try {
-      const entry = this.decoded(kv) ?? CachedObject.decode(kv);
+      const entry = decoded?.get(kv) ?? this.decoded(kv) ?? CachedObject.decode(kv);
       entries.set(kv.key, entry);
       this.#unreadable.delete(kv.key);
       return entry;
@@ -327,9 +324,8 @@ export class WatchCache {
     if (this.#stopped || filling !== this.#filling) return;
     try {
       const puts = events.filter(({ type }) => type === 'put').map(({ kv }) => kv);
-      const objects = await decodeEach(puts, this.#codec, this.#clock);
-      if (filling !== this.#filling) return;
-      this.#apply(events, upTo, new Map(puts.map((kv, i) => [kv, objects[i]])));
+      const objects = await decodeReadable(puts, this.#codec, this.#clock);
+      if (filling === this.#filling) this.#apply(events, upTo, objects);
     } catch (error) {
       if (filling === this.#filling) this.#refill(error);
     }
@@ -357,11 +353,7 @@ export class WatchCache {
       this.#entries.delete(event.kv.key);
       return { type: 'DELETED', revision, current: previous.deletedAt(revision), previous };
     }
-    let current = decoded?.get(event.kv);
-    if (current !== undefined) {
-      this.#entries.set(current.key, current);
-      this.#unreadable.delete(current.key);
-    } else if (this.#codec === undefined) current = this.#decodeInto(this.#entries, event.kv);
+    const current = this.#decodeInto(this.#entries, event.kv, decoded);
     return current && { type: previous ? 'MODIFIED' : 'ADDED', revision, current, previous };
   }
 
