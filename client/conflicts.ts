@@ -49,15 +49,18 @@ async function patchAfterConflict<T extends KubeObject>(
   });
 }
 
-/** Writes the status. Throws a conflict only if the status itself has changed since the object was read. */
+/** Writes the status. Throws a conflict only if the status or a path in `dependsOn` has changed since the read. */
 export const overwriteStatus = <T extends KubeObject & { status?: object }>(
   resource: ResourceClient<T>,
   object: T,
   status: T['status'],
+  dependsOn?: readonly string[],
 ): Promise<T> =>
   resource
     .updateStatus({ ...object, status })
-    .catch((error: unknown) => patchAfterConflict(error, resource, object, [{ path: '/status', value: status }]));
+    .catch((error: unknown) =>
+      patchAfterConflict(error, resource, object, [{ path: '/status', value: status }], dependsOn),
+    );
 
 type Section = 'metadata' | 'spec' | 'status';
 

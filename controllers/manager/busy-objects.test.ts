@@ -2,9 +2,14 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { ifFound } from '../../client/api-errors.ts';
 import {
+  cronJobs,
+  deployments,
+  horizontalPodAutoscalers,
+  jobs,
   namespaces,
   nodes,
   persistentVolumeClaims,
+  podDisruptionBudgets,
   pods,
   replicaSets,
   serviceAccounts,
@@ -13,7 +18,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from './controller-manager.ts';
-import { template } from './testing/cluster.ts';
+import { template, web } from './testing/cluster.ts';
 
 /** Starts a controller. Before and after each of its writes, another client patches the object `busy`. */
 async function start<B extends KubeObject>(test: Test, controller: string, busyRef: ResourceRef<B>) {
@@ -88,4 +93,41 @@ void t.test('a constantly updated node without heartbeats is tainted', async (te
   await busy.create({ metadata, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
   const isTainted = async () => ((await find())?.spec?.taints ?? []).some(({ key }) => key.endsWith('/unreachable'));
   await test.resolves(eventually('it is tainted', isTainted));
+});
+
+void t.test('a constantly updated Deployment gets its revision and its status', async (test) => {
+  const { busy, find } = await start(test, 'deployment-controller', deployments);
+  await busy.create({ metadata, spec: web(1).spec }, 'default');
+  await eventually('it has a status', async () => (await find())?.status?.unavailableReplicas === 1);
+  test.equal((await find())?.metadata?.annotations?.['deployment.kubernetes.io/revision'], '1');
+});
+
+const jobSpec = { completions: 0, template: { spec: { ...template('web').spec, restartPolicy: 'Never' } } };
+const deletedJob = { apiVersion: 'batch/v1', kind: 'Job', name: 'gone', namespace: 'default', uid: 'gone' };
+
+void t.test('a constantly updated Job completes', async (test) => {
+  const { busy, find } = await start(test, 'job-controller', jobs);
+  await busy.create({ metadata, spec: jobSpec }, 'default');
+  await test.resolves(eventually('it is complete', async () => Boolean((await find())?.status?.completionTime)));
+});
+
+void t.test('a constantly updated CronJob forgets a deleted Job', async (test) => {
+  const { client, busy, find } = await start(test, 'cronjob-controller', cronJobs);
+  await busy.create({ metadata, spec: { schedule: '@yearly', jobTemplate: { spec: jobSpec } } }, 'default');
+  const path = '/apis/batch/v1/namespaces/default/cronjobs/busy/status';
+  await client.request('PUT', path, { ...(await find()), status: { active: [deletedJob] } });
+  await test.resolves(eventually('no Job is active', async () => !(await find())?.status?.active));
+});
+
+void t.test('a constantly updated PodDisruptionBudget gets its status', async (test) => {
+  const { busy, find } = await start(test, 'disruption-controller', podDisruptionBudgets);
+  await busy.create({ metadata, spec: { minAvailable: 1, selector: {} } }, 'default');
+  await test.resolves(eventually('it has a status', async () => (await find())?.status?.desiredHealthy === 1));
+});
+
+void t.test('a constantly updated HorizontalPodAutoscaler gets its status', async (test) => {
+  const { busy, find } = await start(test, 'horizontal-pod-autoscaler-controller', horizontalPodAutoscalers);
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'missing' };
+  await busy.create({ metadata, spec: { scaleTargetRef, maxReplicas: 2 } }, 'default');
+  await test.resolves(eventually('it has a status', async () => Boolean((await find())?.status?.conditions)));
 });

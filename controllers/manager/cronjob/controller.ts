@@ -2,6 +2,7 @@ import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts
 import type { ObjectReference } from '../../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { ifFound, isAlreadyExists, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { apiVersionOf, cronJobs, jobs } from '../../../client/resources.ts';
 import { controllerOf, type Lister, type ResourceClient } from '../../../client/types.ts';
@@ -65,7 +66,7 @@ class Schedules {
       if (plan.dueMs !== undefined) status = await this.#startJob(cronJob, observed, plan.dueMs);
     } finally {
       if (!sameStatus(cronJob.status, status))
-        this.#written.wrote(await this.#cronJobClient.updateStatus({ ...cronJob, status }));
+        this.#written.wrote(await overwriteStatus(this.#cronJobClient, cronJob, status));
     }
     return plan.waitMs === undefined ? undefined : { requeueAfterMs: plan.waitMs };
   }

@@ -18,8 +18,7 @@ import { WrittenVersions } from '../written-versions.ts';
 import { isRollingUpdate, replicasOf } from './fenceposts.ts';
 import { isScalingEvent, oldestFirst, planNewSet, planOldSets, planScale, type Resize } from './plan.ts';
 import { RevisionWriter } from './revision-writer.ts';
-import { calculateStatus, isComplete, pausedCondition, rolloutStatus, setCondition, untilTimeoutMs } from './status.ts';
-import type { Now } from './status.ts';
+import { calculateStatus, isComplete, pausedCondition, rolloutStatus, untilTimeoutMs, type Now } from './status.ts';
 import { sameTemplate } from './template-hash.ts';
 
 const matcherOf = ({ spec }: Deployment): LabelMatcher => matcherOfSelector(spec?.selector);
@@ -40,7 +39,7 @@ export function deploymentController(context: ControllerContext): Controller {
       }),
     ],
     reconcile: (deployment) => rollouts.sync(deployment),
-    forget: (key) => rollouts.times.forget(key),
+    forget: (key) => rollouts.forget(key),
   });
 }
 
@@ -52,7 +51,7 @@ interface Rollout {
 }
 
 class Rollouts {
-  readonly times: StoredTimes;
+  readonly #times: StoredTimes;
   readonly #clock: Clock;
   readonly #sets: Informer<ReplicaSet>;
   readonly #pods: Informer<Pod>;
@@ -66,7 +65,7 @@ class Rollouts {
 
   constructor({ client, clock, informers, recorder }: ControllerContext) {
     this.#clock = clock;
-    this.times = new StoredTimes(clock);
+    this.#times = new StoredTimes(clock);
     this.#sets = informers.informer(replicaSets);
     this.#pods = informers.informer(pods);
     this.#setOwners = new Owners(informers.informer(deployments));
@@ -84,6 +83,11 @@ class Rollouts {
     this.#sets.addHandlers({ deleted: (set) => this.#written.forget(keyOf(set)) });
   }
 
+  forget(key: string): void {
+    this.#times.forget(key);
+    this.#writer.writtenDeployments.forget(key);
+  }
+
   #now(): Now {
     const ms = this.#clock.nowMs();
     return { ms, text: rfc3339(ms) };
@@ -97,6 +101,7 @@ class Rollouts {
   }
 
   async sync(deployment: Deployment): Promise<Requeue> {
+    if (this.#writer.writtenDeployments.isStale(deployment)) return undefined;
     const { matchLabels = {}, matchExpressions = [] } = deployment.spec?.selector ?? {};
     if (Object.keys(matchLabels).length + matchExpressions.length === 0) return this.#refuseEmptySelector(deployment);
     const rollout = await this.#observe(deployment);
@@ -114,7 +119,7 @@ class Rollouts {
     this.#recorder.event(deployments, deployment, 'Warning', 'SelectingAll', message);
     const observedGeneration = deployment.metadata?.generation ?? 0;
     if ((deployment.status?.observedGeneration ?? 0) >= observedGeneration) return;
-    await this.#deploymentClient.updateStatus({ ...deployment, status: { ...deployment.status, observedGeneration } });
+    await this.#writer.writeStatus(deployment, { ...deployment.status, observedGeneration });
   }
 
   async #observe(deployment: Deployment): Promise<Rollout> {
@@ -133,15 +138,9 @@ class Rollouts {
   }
 
   async #notePause(rollout: Rollout): Promise<Rollout> {
-    const { deployment } = rollout;
-    const condition = pausedCondition(deployment);
+    const condition = pausedCondition(rollout.deployment);
     if (!condition) return rollout;
-    const conditions = setCondition(deployment.status?.conditions ?? [], condition, this.#now());
-    const updated = await this.#deploymentClient.updateStatus({
-      ...deployment,
-      status: { ...deployment.status, conditions },
-    });
-    return { ...rollout, deployment: updated };
+    return { ...rollout, deployment: await this.#writer.setCondition(rollout.deployment, condition) };
   }
 
   /** Handles a change of `spec.replicas`, even while the Deployment is paused. */
@@ -208,15 +207,15 @@ class Rollouts {
   async #writeCounts(rollout: Rollout): Promise<void> {
     const { deployment, newSet } = rollout;
     const status = calculateStatus(deployment, newSet, all(rollout), this.#now());
-    if (!sameStatus(deployment.status, status)) await this.#deploymentClient.updateStatus({ ...deployment, status });
+    if (!sameStatus(deployment.status, status)) await this.#writer.writeStatus(deployment, status);
   }
 
   async #writeRollout(rollout: Rollout): Promise<Requeue> {
     const { deployment, newSet } = rollout;
-    const now = { ...this.#now(), correctTime: this.times.of(keyOf(deployment)) };
+    const now = { ...this.#now(), correctTime: this.#times.of(keyOf(deployment)) };
     const status = rolloutStatus(deployment, newSet, all(rollout), now);
     if (!sameStatus(deployment.status, status)) {
-      await this.#deploymentClient.updateStatus({ ...deployment, status });
+      await this.#writer.writeStatus(deployment, status);
       return undefined;
     }
     // A stuck rollout causes no watch events, so check again after its progress deadline.

@@ -1,10 +1,11 @@
-import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
-import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
+import { semanticEqual, specEqual } from '../../../api/meta/deep-equal.ts';
 import { ifFound, isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments } from '../../../client/resources.ts';
 import { controllerOf, type ResourceClient } from '../../../client/types.ts';
-import type { WrittenVersions } from '../written-versions.ts';
+import { WrittenVersions } from '../written-versions.ts';
 import { replicasOf } from './fenceposts.ts';
 import { newSetReplicas, planCleanup, type Resize } from './plan.ts';
 import {
@@ -15,7 +16,7 @@ import {
   revisionOf,
   sizeAnnotations,
 } from './revisions.ts';
-import { conditionOf, hasProgressDeadline, reasons, setCondition, type Now } from './status.ts';
+import { conditionOf, hasProgressDeadline, reasons, setCondition, type NewCondition, type Now } from './status.ts';
 import { sameTemplate } from './template-hash.ts';
 
 interface Current {
@@ -32,8 +33,9 @@ export interface RevisionWriterOptions {
   readonly now: () => Now;
 }
 
-/** Creates, numbers, resizes and deletes ReplicaSets for the Deployment controller. */
+/** Creates, numbers, resizes and deletes a Deployment's ReplicaSets, and writes its status. */
 export class RevisionWriter {
+  readonly writtenDeployments = new WrittenVersions();
   readonly #deployments: ResourceClient<Deployment>;
   readonly #sets: ResourceClient<ReplicaSet>;
   readonly #recorder: EventRecorder;
@@ -84,6 +86,18 @@ export class RevisionWriter {
     }
   }
 
+  /** Throws a conflict if the spec has changed, because the rest of the sync would mix the old and the new one. */
+  async writeStatus(deployment: Deployment, status: DeploymentStatus): Promise<Deployment> {
+    const written = await overwriteStatus(this.#deployments, deployment, status, ['/spec']);
+    this.writtenDeployments.wrote(written);
+    return written;
+  }
+
+  setCondition(deployment: Deployment, condition: NewCondition): Promise<Deployment> {
+    const conditions = setCondition(deployment.status?.conditions ?? [], condition, this.#now());
+    return this.writeStatus(deployment, { ...deployment.status, conditions });
+  }
+
   async #refresh(deployment: Deployment, set: ReplicaSet, revision: bigint): Promise<ReplicaSet> {
     const annotations = newSetAnnotations(deployment, set.metadata?.annotations ?? {}, revision, false);
     const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
@@ -130,7 +144,7 @@ export class RevisionWriter {
     const isOurs = controllerOf(existing)?.uid === deployment.metadata?.uid;
     if (isOurs && sameTemplate(existing.spec?.template, deployment.spec?.template)) return existing;
     const collisionCount = (deployment.status?.collisionCount ?? 0) + 1;
-    await this.#deployments.updateStatus({ ...deployment, status: { ...deployment.status, collisionCount } });
+    await this.writeStatus(deployment, { ...deployment.status, collisionCount });
     throw error;
   }
 
@@ -143,26 +157,24 @@ export class RevisionWriter {
   ): Promise<Deployment> {
     if (!hasProgressDeadline(deployment)) return deployment;
     if (onlyFirst && conditionOf(deployment.status, 'Progressing')) return deployment;
-    const condition = { type: 'Progressing', status: 'True', reason, message };
-    const conditions = setCondition(deployment.status?.conditions ?? [], condition, this.#now());
-    return this.#deployments.updateStatus({ ...deployment, status: { ...deployment.status, conditions } });
+    return this.setCondition(deployment, { type: 'Progressing', status: 'True', reason, message });
   }
 
   async #noteFailure(deployment: Deployment, message: string): Promise<void> {
     if (!hasProgressDeadline(deployment)) return;
     const condition = { type: 'Progressing', status: 'False', reason: reasons.createFailed, message };
-    const conditions = setCondition(deployment.status?.conditions ?? [], condition, this.#now());
     // Ignore a failed status update, because the caller throws the error of the ReplicaSet's creation anyway.
-    await this.#deployments
-      .updateStatus({ ...deployment, status: { ...deployment.status, conditions } })
-      .catch(() => undefined);
+    await this.setCondition(deployment, condition).catch(() => undefined);
   }
 
   async #writeRevision(deployment: Deployment, revision: bigint): Promise<Deployment> {
     if (revision === 0n || revisionOf(deployment) === revision) return deployment;
-    const annotations = { ...deployment.metadata?.annotations, [revisionAnnotation]: String(revision) };
+    const { name = '', namespace, uid } = deployment.metadata ?? {};
+    const metadata = { uid, annotations: { [revisionAnnotation]: String(revision) } };
     // use the status subresource, like kube-controller-manager, so that the new annotation does not bump the generation
-    return this.#deployments.updateStatus({ ...deployment, metadata: { ...deployment.metadata, annotations } });
+    const written = await this.#deployments.patch(name, 'merge', { metadata }, namespace, 'status');
+    // the rest of this sync must see the spec with which it began
+    return specEqual(written.spec, deployment.spec) ? written : deployment;
   }
 
   #announce(deployment: Deployment, set: ReplicaSet, from: number, to: number): void {

@@ -31,7 +31,7 @@ export const hasProgressDeadline = (deployment: Deployment): boolean => {
 export const conditionOf = (status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined =>
   status?.conditions?.find((condition) => condition.type === type);
 
-type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & { type: string };
+export type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & { type: string };
 
 /**
  * Sets a condition. If status and reason are the same, nothing changes.

@@ -4,6 +4,7 @@ import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../ap
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { podDisruptionBudgets, pods } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
@@ -90,6 +91,6 @@ class BudgetStatus {
   }
 
   async #write(budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus): Promise<void> {
-    if (!sameStatus(budget.status, status)) await this.#client.updateStatus({ ...budget, status });
+    if (!sameStatus(budget.status, status)) await overwriteStatus(this.#client, budget, status);
   }
 }

@@ -3,6 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { horizontalPodAutoscalers, pods } from '../../../client/resources.ts';
 import type { Lister } from '../../../client/types.ts';
@@ -124,7 +125,7 @@ class Autoscalers {
     for (const { type, reason, message } of events) recordEvent(type, reason, message);
     if (sameStatus(autoscaler.status, status)) return;
     try {
-      await this.#context.client.resource(horizontalPodAutoscalers).updateStatus({ ...autoscaler, status });
+      await overwriteStatus(this.#context.client.resource(horizontalPodAutoscalers), autoscaler, status);
     } catch (error) {
       recordEvent('Warning', 'FailedUpdateStatus', messageOf(error));
     }

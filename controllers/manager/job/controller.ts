@@ -4,6 +4,7 @@ import type { Job, JobStatus } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { jobs, pods } from '../../../client/resources.ts';
 import { keyOf, type ResourceClient } from '../../../client/types.ts';
@@ -178,7 +179,7 @@ class JobRuns {
 
   async #write(job: Job, status: JobStatus): Promise<Job> {
     if (sameStatus(job.status, status)) return job;
-    const written = await this.#jobClient.updateStatus({ ...job, status });
+    const written = await overwriteStatus(this.#jobClient, job, status, ['/spec']);
     this.#written.wrote(written);
     return written;
   }
