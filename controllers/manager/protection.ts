@@ -1,6 +1,6 @@
 import { ifFound } from '../../client/api-errors.ts';
 import { replaceLists } from '../../client/conflicts.ts';
-import { keyOf, type KubeObject, type ResourceRef } from '../../client/types.ts';
+import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
 import { reconciler } from './reconciler.ts';
 import type { Source } from './watch.ts';
@@ -17,10 +17,8 @@ export interface Protection<T extends KubeObject> {
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
   /** the object's own fields that `isUsed` reads */
   readonly usageFields?: readonly `/status/${string}`[];
-  /**
-   * Returns extra watches that trigger a reconcile. `due` lists the keys of objects whose finalizer may have to change.
-   */
-  readonly watches?: (due: (namespace?: string) => string[]) => Source[];
+  /** the changes that may end an object's use */
+  readonly watches?: readonly Source[];
 }
 
 /**
@@ -39,7 +37,7 @@ export function protectionController<T extends KubeObject>(
     name,
     for: informer,
     only: isDue,
-    watches: watches?.((namespace) => informer.lister.list(namespace).filter(isDue).map(keyOf)),
+    watches,
     async reconcile(object) {
       if (isDeleted(object) && (await isUsed(object))) return;
       const others = (object.metadata?.finalizers ?? []).filter((each) => each !== finalizer);

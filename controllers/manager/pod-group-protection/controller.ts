@@ -16,11 +16,12 @@ export function podGroupProtectionController(context: ControllerContext): Contro
       members
         .list(metadata?.namespace)
         .some((pod) => pod.spec?.schedulingGroup?.podGroupName === metadata?.name && !isPodFinished(pod)),
-    watches: (due) => [
+    watches: [
       watch(pods, {
         on: ['updated', 'deleted'],
         when: changed(isPodFinished),
-        wakes: ({ metadata, spec }) => (spec?.schedulingGroup ? due(metadata?.namespace) : undefined),
+        wakes: ({ metadata, spec }) =>
+          spec?.schedulingGroup && `${metadata?.namespace}/${spec.schedulingGroup.podGroupName}`,
       }),
     ],
   });

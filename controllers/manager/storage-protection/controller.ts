@@ -5,7 +5,7 @@ import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { protectionController } from '../protection.ts';
 import { watch } from '../watch.ts';
-import { unusedClaimController } from './unused-claims.ts';
+import { claimKeysOf, unusedClaimController } from './unused-claims.ts';
 import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
 
 /** indexes pods by the claims whose deletion they block */
@@ -37,12 +37,11 @@ export function claimProtectionController(context: ControllerContext): Controlle
       for (const each of terminating) if (!used.has(each.metadata?.name ?? '')) unused.add(each);
       return !unused.has(claim);
     },
-    watches: (due) => [
+    watches: [
       watch(pods, {
         on: ['updated', 'deleted'],
-        when: ({ metadata, spec }, before) =>
-          (spec?.volumes ?? []).length > 0 && (before === undefined || metadata?.deletionTimestamp !== undefined),
-        wakes: ({ metadata }) => due(metadata?.namespace),
+        when: ({ metadata }, before) => before === undefined || metadata?.deletionTimestamp !== undefined,
+        wakes: claimKeysOf,
       }),
     ],
   });
@@ -63,14 +62,14 @@ export const volumeProtectionController = (context: ControllerContext): Controll
 export function classProtectionController(context: ControllerContext): Controller {
   const volumes = context.informers.informer(persistentVolumes).lister;
   const claims = context.informers.informer(persistentVolumeClaims).lister;
+  const classes = context.informers.informer(volumeAttributesClasses).lister;
   return protectionController(context, {
     name: 'vacprotection',
     for: volumeAttributesClasses,
     finalizer: 'kubernetes.io/vac-protection',
     isUsed: (object) => isClassUsed(object, volumes.list(), claims.list()),
-    watches: (due) =>
-      [persistentVolumes, persistentVolumeClaims].map((ref) =>
-        watch<KubeObject>(ref, { on: ['updated', 'deleted'], wakes: () => due() }),
-      ),
+    watches: [persistentVolumes, persistentVolumeClaims].map((ref) =>
+      watch<KubeObject>(ref, { on: ['updated', 'deleted'], wakes: () => classes.list().map(keyOf) }),
+    ),
   });
 }

@@ -14,7 +14,8 @@ const type = 'Unused';
 const claimIndex = 'persistentVolumeClaim';
 
 /** Returns the keys of the claims that a pod references, even if the pod is not scheduled yet. */
-const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
+export const claimKeysOf = (pod: Pod): string[] =>
+  claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
 const runsContainer = ({ status = {} }: Pod): boolean =>
   [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses]
