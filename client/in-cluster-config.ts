@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { hostPort } from '../base/net/host-port.ts';
 import type { ClientConfig } from './types.ts';
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -10,7 +11,7 @@ export function inClusterConfig(environment: NodeJS.ProcessEnv, folder = account
   const tokenFile = `${folder}/token`;
   if (host === undefined || !existsSync(tokenFile)) return undefined;
   return {
-    servers: [`https://${host.includes(':') ? `[${host}]` : host}:${port}`],
+    servers: [`https://${hostPort(host, port)}`],
     ca: readFileSync(`${folder}/ca.crt`, 'utf8'),
     token: readFileSync(tokenFile, 'utf8').trim(),
     tokenFile,

@@ -1,5 +1,5 @@
 /** Finds a ready endpoint of a Service, using this API server's cached Services and EndpointSlices. */
-import { isIPv6 } from 'node:net';
+import { hostPort } from '../../base/net/host-port.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
@@ -18,8 +18,6 @@ export class NoEndpoint extends Error {
     this.reason = reason;
   }
 }
-
-const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /**
  * Returns `host:port` of the ready endpoints at the indexes that `pick` returns. Throws NoEndpoint, or DialRefused if

@@ -1,6 +1,7 @@
 import type { Endpoints, Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { familyOf } from '../../base/net/ip-block.ts';
 
 const namespace = 'default';
 const name = 'kubernetes';
@@ -13,8 +14,6 @@ export interface ServerAddress {
   readonly host: string;
   readonly port: number;
 }
-
-const familyOf = (address: string): 'IPv4' | 'IPv6' => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /** Returns the Service through which pods reach the API. */
 export const kubernetesService = (clusterIp: string, targetPort: number): KubeObject => {

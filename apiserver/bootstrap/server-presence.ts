@@ -17,6 +17,7 @@ import {
   kubernetesSlices,
   type ServerAddress,
 } from './kubernetes-service.ts';
+import { isLoopback } from '../../base/net/ip-address.ts';
 import { PeriodicTask } from '../../base/time/periodic-task.ts';
 
 const leaseSeconds = 15;
@@ -31,8 +32,6 @@ const renewEveryMs = 10_000;
  * of that period, because timers may fire early.
  */
 const renewalOf = (nowMs: number): number => Math.floor((nowMs + periodMs / 2) / renewEveryMs);
-
-const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
 
 export interface PresenceOptions {
   readonly client: EtcdClient;

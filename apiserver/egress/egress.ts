@@ -5,6 +5,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import { dialUpgrade, type NotUpgraded, type Upgraded, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
+import { withoutBrackets } from '../../base/net/host-port.ts';
 import { descriptorShortage } from '../../base/system/descriptor-reserve.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { canonicalAddress } from './cluster-addresses.ts';
@@ -40,9 +41,6 @@ export interface KnownAddresses {
     isOwn: (address: string) => boolean,
   ): Promise<string | undefined>;
 }
-
-/** Removes the brackets of IPv6 addresses in URLs. */
-export const unbracketed = (host: string): string => host.replace(/^\[(.*)\]$/, '$1');
 
 const isLoopback = (address: string): boolean =>
   address.startsWith('127.') || ['::1', '0.0.0.0', '::'].includes(address);
@@ -109,7 +107,7 @@ export class Egress {
 
   /** Rejects with a DialRefused if `host` is a forbidden IP address. Call it before you open or reuse a connection. */
   async allow(host: string): Promise<void> {
-    const bare = unbracketed(host);
+    const bare = withoutBrackets(host);
     const address = canonicalAddress(bare);
     if (address === undefined || !isLoopback(address)) await this.#known?.ready();
     const refusal = isIP(bare) === 0 ? undefined : this.#refusalAt(bare);
@@ -125,7 +123,7 @@ export class Egress {
   ): Promise<Route> {
     const { host, protocol } = server;
     await this.allow(host);
-    const proxy = this.proxyTo(destination, unbracketed(host));
+    const proxy = this.proxyTo(destination, withoutBrackets(host));
     const agents = this.#agents.get(protocol) ?? new Map<ConnectProxy | undefined, HttpAgent>();
     const agent = agents.get(proxy) ?? (proxy ? tunnelAgent(proxy, protocol, reusable) : directAgent(protocol));
     this.#agents.set(protocol, agents.set(proxy, agent));
@@ -166,7 +164,7 @@ export class Egress {
     // refuse if file descriptors run short, because a single HTTP/2 client can request a thousand log streams
     const shortage = descriptorShortage('api');
     if (shortage !== undefined) throw new DialRefused(shortage);
-    const proxy = this.proxyTo('cluster', unbracketed(hostname));
+    const proxy = this.proxyTo('cluster', withoutBrackets(hostname));
     const route = proxy === undefined ? { lookup: this.lookup } : { agent: tunnelAgent(proxy, protocol) };
     const tls = options.tls && { ...options.tls, allowPartialTrustChain };
     return dialUpgrade({ ...options, ...(tls && { tls }), ...route });

@@ -1,6 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import { isIPv6, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { hostPort } from '../../base/net/host-port.ts';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { limitTime } from '../../base/time/timeout.ts';
@@ -15,9 +16,8 @@ export interface TunnelTarget {
 
 const timeoutMsDefault = 10_000;
 
-const hostPort = ({ host, port }: TunnelTarget): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
-
-const nameOf = (proxy: ConnectProxy): string => ('socketPath' in proxy ? proxy.socketPath : hostPort(proxy));
+const nameOf = (proxy: ConnectProxy): string =>
+  'socketPath' in proxy ? proxy.socketPath : hostPort(proxy.host, proxy.port);
 
 function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
   if ('socketPath' in proxy) return { createConnection: () => connectUnix(proxy.socketPath) };
@@ -39,7 +39,7 @@ export function openTunnel(
   target: TunnelTarget,
   timeoutMs: number = timeoutMsDefault,
 ): Promise<Socket> {
-  const authority = hostPort(target);
+  const authority = hostPort(target.host, target.port);
   const name = nameOf(proxy);
   const send = 'tls' in proxy ? httpsRequest : httpRequest;
   const headers = { host: authority, ...('authorization' in proxy && { 'proxy-authorization': proxy.authorization }) };

@@ -2,8 +2,8 @@ import { callbackify } from 'node:util';
 import { Agent, buildConnector, fetch, request, type Dispatcher, type RequestInit, type Response } from 'undici';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import type { ConnectProxy } from './egress-selector.ts';
-import { unbracketed } from './egress.ts';
 import { openTunnel } from './tunnel.ts';
+import { withoutBrackets } from '../../base/net/host-port.ts';
 
 export type RequestOptions = Omit<Dispatcher.RequestOptions, 'origin' | 'path' | 'method'> &
   Partial<Pick<Dispatcher.RequestOptions, 'method'>>;
@@ -16,7 +16,7 @@ export function throughProxy(
   const connect = buildConnector(options);
   return (target, callback) => {
     const port = target.port || (target.protocol === 'https:' ? 443 : 80);
-    const host = unbracketed(target.hostname);
+    const host = withoutBrackets(target.hostname);
     let proxy: ConnectProxy | undefined;
     try {
       proxy = proxyTo(host, port);

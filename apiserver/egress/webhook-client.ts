@@ -7,9 +7,10 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/abort.ts';
+import { addressOf } from '../../base/net/host-port.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
-import { unbracketed, type Egress } from './egress.ts';
+import type { Egress } from './egress.ts';
 import type { HostPort } from './service-endpoints.ts';
 import { connectionErrorText, notTrusted, refusalText, WebhookCallFailure } from './webhook-failure.ts';
 
@@ -143,7 +144,7 @@ export class WebhookClient {
     const shown = `${target.url}?timeout=${timeoutMs / 1000}s`;
     const url = new URL(shown);
     const { protocol } = url;
-    const named = { host: unbracketed(url.hostname), port: Number(url.port) || (protocol === 'https:' ? 443 : 80) };
+    const named = addressOf(shown);
     const { host, port } = endpoint ?? named;
     try {
       const options: RequestOptions = {

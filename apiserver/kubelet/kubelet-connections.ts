@@ -1,5 +1,4 @@
 import { messageOf } from '../../base/message-of.ts';
-import { isIPv6 } from 'node:net';
 import type { Dispatcher } from 'undici';
 import { newInternalError } from '../../api/meta/status.ts';
 import { clientPemNow, type ClientPem } from '../../base/crypto/client-pem.ts';
@@ -7,6 +6,7 @@ import type { Egress } from '../egress/egress.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 import { kubeletPortDefault, locateNode, preferredAddressesDefault, type NodeLocation } from './node-location.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 
 /** How the server connects to kubelets. As in kube-apiserver, their certificates are verified only if `ca` is set. */
 export interface KubeletClientSettings extends ClientPem {
@@ -73,7 +73,7 @@ export class KubeletConnections {
     path: string,
     options: { readonly signal: AbortSignal; readonly unchecked?: boolean },
   ): Promise<Dispatcher.ResponseData> {
-    const url = `https://${isIPv6(host) ? `[${host}]` : host}:${port}${path}`;
+    const url = `https://${hostPort(host, port)}${path}`;
     try {
       return await this.#agent(options.unchecked === true).request(url, {
         // for `kubectl logs --follow`, the headers arrive only with the first log line, which may take long

@@ -19,6 +19,7 @@ import {
 } from '../streams/web-sockets.ts';
 import { chosenContainer } from './pod-container.ts';
 import { kubeletsOf, podOf } from './pod-log.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 
 const answerTimeoutMs = 30_000;
 const refusalBytesMax = 8 * 1024;
@@ -33,9 +34,8 @@ async function mayCreate({ ctx, services }: ResourceRequest): Promise<void> {
 async function targetOf(request: ResourceRequest, path: string, nodeName: string): Promise<Target> {
   const kubelets = kubeletsOf(request);
   const { host, port } = await kubelets.locate(nodeName);
-  const authority = host.includes(':') ? `[${host}]` : host;
   return {
-    url: new URL(`https://${authority}:${port}${path}`),
+    url: new URL(`https://${hostPort(host, port)}${path}`),
     tls: kubelets.tls(),
     timeoutMs: answerTimeoutMs,
     signal: request.ctx.signal,

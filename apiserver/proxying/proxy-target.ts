@@ -5,6 +5,7 @@ import { BlockList, isIP, isIPv6 } from 'node:net';
 import { newBadRequest, newNotFound, newServiceUnavailable, type StatusError } from '../../api/meta/status.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import { systemRandom } from '../../base/random.ts';
 import { keyOf } from '../registry/resource-names.ts';
 import { type ResourceRequest } from '../endpoints/resource-request.ts';
@@ -46,8 +47,6 @@ function checkPort(port: string): void {
     throw newBadRequest(`invalid port ${JSON.stringify(port)}`);
   }
 }
-
-const hostPort = (host: string, port: string | number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 type Net = readonly [address: string, prefix: number];
 

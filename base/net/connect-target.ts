@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { hostPort } from './host-port.ts';
 
 /** The address and port to which a client of a proxy wants to connect. */
 export interface Target {
@@ -7,7 +8,7 @@ export interface Target {
   readonly port: number;
 }
 
-export const targetText = ({ host, port }: Target): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+export const targetText = ({ host, port }: Target): string => hostPort(host, port);
 
 /** Reads `10.244.1.5:80` or `[fd00::5]:80`. Undefined for other strings. */
 export function parseTarget(text: string): Target | undefined {

@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
+import { withoutBrackets } from './host-port.ts';
 
 const defaultPorts: Readonly<Record<string, string>> = { 'http:': '80', 'https:': '443' };
-const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1');
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
 /** True if `host` is an IP address within `range`, which is an address or a CIDR block. */

@@ -1,5 +1,6 @@
 /** `10.244.1.5:80`, `[fd00::5]:80` */
-export const hostPort = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+export const hostPort = (host: string, port: number | string): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 /** `[fd00::5]` becomes `fd00::5`; other hosts stay as they are. */
 export const withoutBrackets = (host: string): string => host.replace(/^\[|\]$/g, '');

@@ -68,3 +68,5 @@ export function parseCidr(text: string): { ip: IpAddress; bits: number } | undef
 /** Returns the network address of `ip` for the prefix length `bits`. */
 export const masked = (ip: IpAddress, bits: number): number[] =>
   ip.map((byte, i) => byte & (0xff00 >> Math.min(8, Math.max(0, bits - i * 8))) & 0xff);
+
+export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';

@@ -2,6 +2,9 @@ import { formatIp, parseCidr, parseIp, type IpAddress } from './ip-address.ts';
 
 export type IpFamily = 'IPv4' | 'IPv6';
 
+/** Returns the family of a valid address or CIDR block. */
+export const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
+
 const numberOf = (ip: IpAddress): bigint => ip.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
 
 /**

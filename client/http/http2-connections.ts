@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
+import { withoutBrackets } from '../../base/net/host-port.ts';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { unlessAborted } from '../../base/abort.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -117,7 +118,7 @@ export class Http2Connections {
 
   #dial(context: SecureContext): TLSSocket {
     const { hostname, port } = this.#url;
-    const host = hostname.replace(/^\[(.*)\]$/, '$1');
+    const host = withoutBrackets(hostname);
     const { tlsServerName = isIP(host) === 0 ? host : undefined, insecureSkipTlsVerify = false } = this.#config;
     const socket = connectTls({
       host,

@@ -6,6 +6,7 @@
  *     refused: 30080 (EADDRINUSE)         →  a Warning
  */
 import type { Node, Pod, Service } from '../../api/types/core-v1.ts';
+import { isLoopback } from '../../base/net/ip-address.ts';
 import { keyOf } from '../../client/types.ts';
 
 export interface HostPort {
@@ -31,9 +32,6 @@ export interface NodePortAddresses {
   /** one address for each family */
   readonly node: readonly string[];
 }
-
-/** True for loopback addresses. Nodes with simulated pods have these, because they share this machine's network. */
-export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Picks the node address to forward to: IPv6 for an IPv6-only Service, otherwise preferably IPv4. */
 export const addressFor = ({ to }: Pick<HostPort, 'to'>, addresses: readonly string[]): string | undefined =>

@@ -1,6 +1,6 @@
-import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { familyOf, type IpFamily } from '../../base/net/ip-block.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { serveConnect } from './connect-server.ts';
 import { dial } from './dial.ts';
@@ -36,8 +36,6 @@ const unreachableRanges: Readonly<Record<IpFamily, readonly string[]>> = {
   IPv4: ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'],
   IPv6: ['::1/128', 'fe80::/10', 'ff00::/8'],
 };
-
-const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /**
  * Relays traffic between the machine and the outer network namespace, which links all nodes. This process must be in

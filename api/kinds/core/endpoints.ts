@@ -15,6 +15,7 @@ import {
   qualifiedName,
 } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 
 const endpointsShownMax = 3;
 
@@ -50,8 +51,6 @@ const validateEndpoints = (endpoints: Endpoints): FieldError[] => [
 const validateEndpointsUpdate = (endpoints: Endpoints, old: Endpoints): FieldError[] => [
   ...(semanticEqual(endpoints.subsets, old.subsets) ? [] : each(endpoints.subsets, 'subsets', validateSubset)),
 ];
-
-const hostPort = (ip: string, port: number): string => (ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
 
 function endpointsDefaults(endpoints: Endpoints): void {
   for (const subset of endpoints.subsets ?? []) {

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { formatIp, parseIp } from '../../../api/meta/ip.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
+import { familyOf } from '../../../base/net/ip-block.ts';
 
 /** Returns the canonical form of an IP address. Store keys use it, because an IPv6 address has several spellings. */
 export const canonical = (ip: string): string => {
@@ -25,7 +26,7 @@ export const addressOf = (ip: string, { metadata }: Service): KubeObject => ({
     name: canonical(ip),
     uid: randomUUID(),
     creationTimestamp: metadata?.creationTimestamp,
-    labels: { [familyLabel]: ip.includes(':') ? 'IPv6' : 'IPv4', [managerLabel]: manager },
+    labels: { [familyLabel]: familyOf(ip), [managerLabel]: manager },
   },
   spec: { parentRef: { resource: 'services', namespace: metadata?.namespace, name: metadata?.name } },
 });
@@ -36,7 +37,7 @@ export const isManaged = ({ metadata }: IPAddress): boolean => metadata?.labels?
 /** True if the address is reserved for exactly this Service. */
 export function isReservedFor(address: IPAddress, { metadata }: Service): boolean {
   const { group, resource, namespace, name } = address.spec?.parentRef ?? {};
-  const family = address.metadata?.name?.includes(':') ? 'IPv6' : 'IPv4';
+  const family = familyOf(address.metadata?.name ?? '');
   return (
     isManaged(address) &&
     address.metadata?.labels?.[familyLabel] === family &&

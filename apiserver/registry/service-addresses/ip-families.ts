@@ -1,6 +1,7 @@
 import { invalid, type FieldError } from '../../../api/meta/field-error.ts';
 import { newInvalid } from '../../../api/meta/status.ts';
 import type { Service, ServiceSpec } from '../../../api/types/core-v1.ts';
+import { familyOf } from '../../../base/net/ip-block.ts';
 
 const serviceKind = { group: '', kind: 'Service' };
 const at = 'spec.ipFamilyPolicy';
@@ -8,7 +9,6 @@ const at = 'spec.ipFamilyPolicy';
 const same = (a: readonly string[] | undefined, b: readonly string[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 const count = (list: readonly unknown[] | undefined): number => list?.length ?? 0;
-const familyOf = (ip: string): string => (ip.includes(':') ? 'IPv6' : 'IPv4');
 
 /** Handles an update from two IP families to one, which requires the policy `SingleStack`. */
 function settleReduced(spec: ServiceSpec, before: ServiceSpec): FieldError[] {

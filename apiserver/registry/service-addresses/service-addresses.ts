@@ -1,9 +1,9 @@
+import { familyOf, type IpFamily } from '../../../base/net/ip-block.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
 import { newInternalError, newInvalid } from '../../../api/meta/status.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { clusterIpOutOfRange, clusterIpTaken } from '../../../api/kinds/core/service-allocation-errors.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
 import type { ReservedKeys } from '../../storage/resource-store.ts';
 import type { Allocator } from '../resource-entry.ts';
@@ -92,7 +92,7 @@ export class ServiceAddresses implements Allocator {
     for (const ip of wanted) {
       if (own.has(ip)) continue;
       if (!ranges.contains(ip)) {
-        const range = ranges.of(ip.includes(':') ? 'IPv6' : 'IPv4') ?? ranges.primary;
+        const range = ranges.of(familyOf(ip)) ?? ranges.primary;
         throw refuse(clusterIpOutOfRange(wanted, ip, range.cidr));
       }
       if (await this.#isTaken(this.#ipKey(ip))) throw refuse(clusterIpTaken(wanted, ip));

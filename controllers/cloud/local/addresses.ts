@@ -6,8 +6,8 @@
  */
 import type { Node, Service } from '../../../api/types/core-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
+import { isLoopback } from '../../../base/net/ip-address.ts';
 import { keyOf } from '../../../client/types.ts';
-import { isLoopback } from '../../../node/ports/plan-host-ports.ts';
 
 const lastNode = 50;
 const firstBalancer = 51;

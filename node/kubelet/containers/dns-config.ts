@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { isLoopback } from '../../../base/net/ip-address.ts';
 import type { DnsConfig } from '../../cri/types.ts';
 
 export interface ClusterDns {
@@ -34,7 +35,6 @@ export function parseResolvConf(text: string): Resolver {
   return resolver;
 }
 
-const isLoopback = (server: string): boolean => server.startsWith('127.') || server === '::1';
 const hostFile = '/etc/resolv.conf';
 /** The file with systemd-resolved's upstream nameservers. Pods cannot reach the daemon, which listens on loopback. */
 const systemdFile = '/run/systemd/resolve/resolv.conf';

@@ -1,7 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { isLoopback } from '../../../base/net/ip-address.ts';
 import type { PodSandboxStatus } from '../../cri/types.ts';
-
-const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1';
 
 /**
  * Returns a pod's addresses, one for each family. A pod on the host's network has the addresses of its node. If the

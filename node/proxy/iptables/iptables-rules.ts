@@ -2,6 +2,7 @@
 import { ipFamily } from '../../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 import { keyOf } from '../../../client/types.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type EndpointPlace, type Family } from '../endpoint-places.ts';
@@ -49,7 +50,7 @@ const setMark = `-j MARK --set-xmark ${masqueradeMark}/${masqueradeMark}`;
 const chainOf = (id: string): string => shortChain(chainPrefix, id);
 
 const bitsOf: Readonly<Record<Family, number>> = { IPv4: 32, IPv6: 128 };
-const targetOf = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
+const targetOf = ({ ip, port }: EndpointPlace): string => hostPort(ip, port);
 
 /** The destination of a packet: the address of a Service, or a port of this node. */
 type Destination = 'IPS' | 'PORTS';

@@ -1,3 +1,4 @@
+import { hostPort } from '../../../base/net/host-port.ts';
 import type { EndpointPlace, Family } from '../endpoint-places.ts';
 import { slotOwners, zoneFor } from '../flow-slots.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
@@ -27,7 +28,7 @@ type Parts = Pick<RulePart, 'chains' | 'sets'>;
 
 const hashSeed = '0x6b756f72';
 
-const target = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
+const target = ({ ip, port }: EndpointPlace): string => hostPort(ip, port);
 
 const choices = (items: readonly string[]): string => `{ ${items.map((item, i) => `${i} : ${item}`).join(', ')} }`;
 
