@@ -1,5 +1,5 @@
 /** Computes a CRD's status: its accepted names, and whether it is served. It has no side effects. */
-import { conditionOf } from '../meta/conditions.ts';
+import { conditionOf, setCondition } from '../meta/conditions.ts';
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type {
@@ -24,16 +24,8 @@ export function withCondition(
   condition: Condition,
   now: string,
 ): CustomResourceDefinitionStatus {
-  const conditions = status?.conditions ?? [];
-  const before = conditions.find(({ type }) => type === condition.type);
-  const lastTransitionTime = before?.status === condition.status ? (before.lastTransitionTime ?? now) : now;
   const { type, status: state, reason = '', message = '' } = condition;
-  const next: Condition = { lastTransitionTime, message, reason, status: state, type };
-  return {
-    ...status,
-    conditions:
-      before === undefined ? [...conditions, next] : conditions.map((each) => (each.type === type ? next : each)),
-  };
+  return { ...status, conditions: setCondition(status?.conditions, { message, reason, status: state, type }, now) };
 }
 
 /** Collects the accepted names of the other CRDs in the API group. */

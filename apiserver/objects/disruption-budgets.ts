@@ -1,9 +1,9 @@
 /** Checks an eviction against disruption budgets. */
+import { setCondition } from '../../api/meta/conditions.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { matcherOfSelector, nothing, SelectorError, type LabelMatcher } from '../../api/meta/labels.ts';
 import { newForbidden, newTooManyRequests, StatusError } from '../../api/meta/status.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import type { Condition } from '../../api/types/meta-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.ts';
 
 const disruptedPodsMax = 2000;
@@ -63,23 +63,6 @@ function whyNone(
   return hasMessage ? `${forbids} (${condition.reason}): ${condition.message}` : forbids;
 }
 
-function withCondition(conditions: readonly Condition[], observed: number | undefined, nowMs: number): Condition[] {
-  const type = 'DisruptionAllowed';
-  const old = conditions.find((condition) => condition.type === type);
-  const status = 'False';
-  const next: Condition = {
-    type,
-    status,
-    ...(observed && { observedGeneration: observed }),
-    lastTransitionTime: old?.status === status ? old.lastTransitionTime : rfc3339(nowMs),
-    reason: 'InsufficientPods',
-    message: '',
-  };
-  return old === undefined
-    ? [...conditions, next]
-    : conditions.map((condition) => (condition === old ? next : condition));
-}
-
 /** Returns the budget with this pod's eviction recorded in its status. Throws if the budget does not allow it. */
 export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: number): PodDisruptionBudget {
   const { name = '', generation = 0 } = budget.metadata ?? {};
@@ -108,7 +91,9 @@ export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: n
   const next = { ...status, disruptionsAllowed: allowed - 1 };
   next.disruptedPods = { ...status.disruptedPods, [podName]: rfc3339(nowMs) };
   if (next.disruptionsAllowed === 0) {
-    next.conditions = withCondition(status.conditions ?? [], status.observedGeneration, nowMs);
+    const { conditions, observedGeneration } = status;
+    const condition = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' };
+    next.conditions = setCondition(conditions, { ...condition, observedGeneration }, rfc3339(nowMs));
   }
   return { ...budget, status: next };
 }

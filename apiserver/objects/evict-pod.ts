@@ -2,14 +2,14 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newNotFound, StatusError } from '../../api/meta/status.ts';
 import { rfc3339 } from '../../base/clock.ts';
-import type { Pod, PodCondition } from '../../api/types/core-v1.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import type { DeleteOptions } from '../../api/types/meta-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import { podDisruptionBudget } from '../../api/kinds/policy/pod-disruption-budget.ts';
 import { keyOf } from '../registry/resource-names.ts';
 import { noAdmission } from './admission-chain.ts';
 import { checkPreconditions, deleteObject } from './delete-object.ts';
-import { isReady } from '../../api/meta/conditions.ts';
+import { isReady, setCondition } from '../../api/meta/conditions.ts';
 import {
   budgetsOf,
   disrupted,
@@ -94,18 +94,10 @@ async function charge(write: ObjectWrite, budget: PodDisruptionBudget): Promise<
 }
 
 function withTarget(pod: Pod, nowMs: number): Pod {
-  const type = 'DisruptionTarget';
-  const conditions = pod.status?.conditions ?? [];
-  const old = conditions.find((condition) => condition.type === type);
-  const next: PodCondition = {
-    type,
-    status: 'True',
-    lastTransitionTime: old?.status === 'True' && old.lastTransitionTime ? old.lastTransitionTime : rfc3339(nowMs),
-    reason: 'EvictionByEvictionAPI',
-    message: 'Eviction API: evicting',
-  };
-  const others = old === undefined ? [...conditions, next] : conditions.map((each) => (each === old ? next : each));
-  return { ...pod, status: { ...pod.status, conditions: others } };
+  const message = 'Eviction API: evicting';
+  const condition = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', message };
+  const conditions = setCondition(pod.status?.conditions, condition, rfc3339(nowMs));
+  return { ...pod, status: { ...pod.status, conditions } };
 }
 
 /** Adds the DisruptionTarget condition to the pod's status, and deletes the pod. */

@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../../api/meta/conditions.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition as Condition,
@@ -21,13 +22,11 @@ const has = ({ status }: CertificateSigningRequest, type: string): boolean =>
 const isApproved = (request: CertificateSigningRequest): boolean => has(request, 'Approved') && !has(request, 'Denied');
 export const isDecided = (request: CertificateSigningRequest): boolean =>
   has(request, 'Approved') || has(request, 'Denied');
-const isFailed = ({ status }: CertificateSigningRequest): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'Failed' && value === 'True') ?? false;
 
 /** True if the request is approved, names one of our signers, and is neither signed nor failed. */
 export const needsSigning = (request: CertificateSigningRequest): boolean =>
   isApproved(request) &&
-  !isFailed(request) &&
+  !isConditionTrue(request, 'Failed') &&
   !request.status?.certificate &&
   Object.values<string>(signers).includes(request.spec.signerName);
 

@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { semanticEqual, specEqual } from '../../../api/meta/deep-equal.ts';
 import { ifFound, isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
@@ -16,7 +17,7 @@ import {
   revisionOf,
   sizeAnnotations,
 } from './revisions.ts';
-import { conditionOf, hasProgressDeadline, reasons, setCondition, type NewCondition, type Now } from './status.ts';
+import { hasProgressDeadline, reasons, setCondition, type NewCondition, type Now } from './status.ts';
 import { sameTemplate } from './template-hash.ts';
 
 interface Current {
@@ -156,7 +157,7 @@ export class RevisionWriter {
     onlyFirst: boolean,
   ): Promise<Deployment> {
     if (!hasProgressDeadline(deployment)) return deployment;
-    if (onlyFirst && conditionOf(deployment.status, 'Progressing')) return deployment;
+    if (onlyFirst && conditionOf(deployment, 'Progressing')) return deployment;
     return this.setCondition(deployment, { type: 'Progressing', status: 'True', reason, message });
   }
 

@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
 import { fenceposts, replicasOf, sum, wantedReplicas } from './fenceposts.ts';
@@ -27,9 +28,6 @@ export const hasProgressDeadline = (deployment: Deployment): boolean => {
   const seconds = deployment.spec?.progressDeadlineSeconds;
   return seconds !== undefined && seconds !== noDeadline;
 };
-
-export const conditionOf = (status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined =>
-  status?.conditions?.find((condition) => condition.type === type);
 
 export type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & { type: string };
 
@@ -122,7 +120,7 @@ function isProgressing(before: DeploymentStatus, after: DeploymentStatus): boole
 
 /** The ms until the progress deadline; undefined if there is none. */
 export function untilTimeoutMs(deployment: Deployment, now: Now): number | undefined {
-  const condition = conditionOf(deployment.status, 'Progressing');
+  const condition = conditionOf(deployment, 'Progressing');
   if (!condition || !hasProgressDeadline(deployment)) return undefined;
   if (condition.reason === reasons.available || condition.reason === reasons.timedOut) return undefined;
   const { correctTime = asStored } = now;
@@ -131,8 +129,7 @@ export function untilTimeoutMs(deployment: Deployment, now: Now): number | undef
 }
 
 const isTimedOut = (deployment: Deployment, now: Now): boolean =>
-  conditionOf(deployment.status, 'Progressing')?.reason === reasons.timedOut ||
-  (untilTimeoutMs(deployment, now) ?? 1) < 0;
+  conditionOf(deployment, 'Progressing')?.reason === reasons.timedOut || (untilTimeoutMs(deployment, now) ?? 1) < 0;
 
 /** Computes the replica counts and all conditions during a rollout, for `kubectl rollout status`. */
 export function rolloutStatus(
@@ -143,7 +140,7 @@ export function rolloutStatus(
 ): DeploymentStatus {
   const status = calculateStatus(deployment, newSet, all, now);
   let conditions = status.conditions ?? [];
-  const current = conditionOf(deployment.status, 'Progressing');
+  const current = conditionOf(deployment, 'Progressing');
   const subject = newSet
     ? `ReplicaSet "${newSet.metadata?.name ?? ''}"`
     : `Deployment "${deployment.metadata?.name ?? ''}"`;
@@ -187,7 +184,7 @@ export function rolloutStatus(
 /** The Progressing condition after a pause or resume; undefined if it needs no change. */
 export function pausedCondition(deployment: Deployment): NewCondition | undefined {
   if (!hasProgressDeadline(deployment)) return undefined;
-  const reason = conditionOf(deployment.status, 'Progressing')?.reason;
+  const reason = conditionOf(deployment, 'Progressing')?.reason;
   if (reason === reasons.timedOut) return undefined;
   if (deployment.spec?.paused && reason !== reasons.paused) {
     return { type: 'Progressing', status: 'Unknown', reason: reasons.paused, message: 'Deployment is paused' };

@@ -1,4 +1,4 @@
-import { isReady } from '../../../api/meta/conditions.ts';
+import { isReady, setCondition } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
 import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
@@ -91,11 +91,7 @@ function expectationOf({ budget, pods, scales }: BudgetView) {
 }
 
 function conditionsOf({ budget, now }: BudgetView, status: 'True' | 'False', reason: string, message = '') {
-  const type = disruptionAllowed;
   const observedGeneration = budget.metadata?.generation;
-  const before = budget.status?.conditions ?? [];
-  const current = before.find((condition) => condition.type === type);
-  const lastTransitionTime = current?.status === status ? current.lastTransitionTime : now;
-  const condition = { type, status, reason, message, lastTransitionTime, observedGeneration };
-  return [...before.filter((other) => other !== current), condition];
+  const condition = { type: disruptionAllowed, status, reason, message, observedGeneration };
+  return setCondition(budget.status?.conditions, condition, now);
 }

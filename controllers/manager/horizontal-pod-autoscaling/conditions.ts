@@ -1,3 +1,4 @@
+import { setCondition } from '../../../api/meta/conditions.ts';
 import type {
   HorizontalPodAutoscalerCondition as Condition,
   HorizontalPodAutoscalerConditionType as ConditionType,
@@ -12,9 +13,5 @@ export function withCondition(
   { reason, message }: Reason,
   now: string,
 ): Condition[] {
-  const status = isTrue ? 'True' : 'False';
-  const before = conditions.find((condition) => condition.type === type);
-  const lastTransitionTime = before?.status === status ? before.lastTransitionTime : now;
-  const after = { type, status, reason, message, lastTransitionTime };
-  return before === undefined ? [...conditions, after] : conditions.map((each) => (each === before ? after : each));
+  return setCondition(conditions, { type, status: isTrue ? 'True' : 'False', reason, message }, now);
 }
