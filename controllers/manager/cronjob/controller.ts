@@ -9,11 +9,12 @@ import { controllerOf, type Lister, type ResourceClient } from '../../../client/
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { isJobFinished } from '../job/view.ts';
+import { normal, warning, type PlannedEvent } from '../planned-event.ts';
 import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { keyBeforeNumber, watch } from '../watch.ts';
 import { WrittenVersions } from '../written-versions.ts';
-import { observedStatus, planStart, scheduledJob, surplusHistory, type Note } from './plan.ts';
+import { observedStatus, planStart, scheduledJob, surplusHistory } from './plan.ts';
 
 /** Creates a Job whenever a CronJob's schedule is due. */
 export function cronJobController(context: ControllerContext): Controller {
@@ -58,9 +59,9 @@ class Schedules {
     await Promise.allSettled(surplus.map(({ metadata }) => this.#delete(cronJob, metadata ?? {})));
     const gone = await this.#goneOf(cronJob, owned);
     const { status: observed, notes } = observedStatus(cronJob, owned, (uid) => gone.has(uid));
-    this.#recordEvents(cronJob, notes);
+    this.#recordEvents(cronJob, ...notes);
     const plan = planStart(cronJob, observed, this.#clock.nowMs(), this.#zone);
-    this.#recordEvents(cronJob, plan.notes);
+    this.#recordEvents(cronJob, ...plan.notes);
     let status = observed;
     try {
       if (plan.dueMs !== undefined) status = await this.#startJob(cronJob, observed, plan.dueMs);
@@ -107,14 +108,12 @@ class Schedules {
   async #createJob(cronJob: CronJob, wanted: Job): Promise<Job | undefined> {
     try {
       const job = await this.#jobClient.create(wanted);
-      this.#recordEvents(cronJob, [
-        { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${job.metadata?.name ?? ''}` },
-      ]);
+      this.#recordEvents(cronJob, normal('SuccessfulCreate', `Created job ${job.metadata?.name ?? ''}`));
       return job;
     } catch (error) {
       if (!isAlreadyExists(error)) {
         const message = `Error creating job: ${messageOf(error)}`;
-        this.#recordEvents(cronJob, [{ type: 'Warning', reason: 'FailedCreate', message }]);
+        this.#recordEvents(cronJob, warning('FailedCreate', message));
         throw error;
       }
       // We may have created this Job before a restart, or for an earlier scheduled time in the same minute.
@@ -126,17 +125,15 @@ class Schedules {
   async #delete(cronJob: CronJob, { name = '', namespace, uid }: ObjectReference): Promise<void> {
     try {
       await this.#jobClient.delete(name, namespace, { propagationPolicy: 'Background', preconditions: { uid } });
-      this.#recordEvents(cronJob, [{ type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${name}` }]);
+      this.#recordEvents(cronJob, normal('SuccessfulDelete', `Deleted job ${name}`));
     } catch (error) {
       if (isNotFound(error)) return;
-      this.#recordEvents(cronJob, [
-        { type: 'Warning', reason: 'FailedDelete', message: `Deleted job: ${messageOf(error)}` },
-      ]);
+      this.#recordEvents(cronJob, warning('FailedDelete', `Deleted job: ${messageOf(error)}`));
       throw error;
     }
   }
 
-  #recordEvents(cronJob: CronJob, notes: readonly Note[]): void {
+  #recordEvents(cronJob: CronJob, ...notes: PlannedEvent[]): void {
     for (const { type, reason, message } of notes) this.#recorder.event(cronJobs, cronJob, type, reason, message);
   }
 }

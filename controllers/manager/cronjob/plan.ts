@@ -5,20 +5,13 @@ import { clone } from '../../../api/meta/clone.ts';
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';
 import { cronJobs } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
+import { normal, warning, type PlannedEvent } from '../planned-event.ts';
 
 /** Beyond this many missed start times, a warning suggests checking the clock. */
 const missedTimesMax = 100;
 /** the controller wakes up this long after a due time, in case the clock was set back slightly */
 const clockSkewMs = 100;
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
-
-export interface Note {
-  readonly type: 'Normal' | 'Warning';
-  readonly reason: string;
-  readonly message: string;
-}
-const normal = (reason: string, message: string): Note => ({ type: 'Normal', reason, message });
-const warning = (reason: string, message: string): Note => ({ type: 'Warning', reason, message });
 
 type Ending = 'Complete' | 'Failed';
 const endingOf = (job: Job): Ending | undefined =>
@@ -44,8 +37,8 @@ export function observedStatus(
   cronJob: CronJob,
   jobs: readonly Job[],
   isGone: (uid: string) => boolean,
-): { status: CronJobStatus; notes: Note[] } {
-  const notes: Note[] = [];
+): { status: CronJobStatus; notes: PlannedEvent[] } {
+  const notes: PlannedEvent[] = [];
   const { active = [], lastSuccessfulTime, ...rest } = cronJob.status ?? {};
   const byUid = new Map(jobs.map((job) => [job.metadata?.uid, job]));
   const remaining = active.filter(({ uid = '', name = '' }) => {
@@ -88,7 +81,7 @@ function lastDue(
 }
 
 export interface StartPlan {
-  readonly notes: readonly Note[];
+  readonly notes: readonly PlannedEvent[];
   /** the due time for which to start a Job now */
   readonly dueMs?: number;
   /** the delay until the next check; if absent, only a change triggers another check */
@@ -124,7 +117,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   const nextMs = nextTimeMs(schedule, dueMs ?? (count > 0 ? nowMs : fromMs), zone);
   const waitMs = nextMs === undefined ? undefined : nextMs + clockSkewMs - nowMs;
   if (dueMs === undefined || dueMs + startingDeadlineSeconds * 1000 < nowMs) return { notes: [], waitMs };
-  const notes: Note[] = [];
+  const notes: PlannedEvent[] = [];
   if (count > missedTimesMax && lastDue(schedule, deadlineMs, nowMs, zone).count > missedTimesMax) {
     const advice = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     notes.push(warning('TooManyMissedTimes', `too many missed start times. ${advice}`));

@@ -10,7 +10,6 @@ import type {
 } from '../../../api/types/autoscaling-v2.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
-import type { EventType } from '../../../client/events.ts';
 import { withCondition } from './conditions.ts';
 import type { FetchedMetrics } from './fetched-metric.ts';
 import { withChange, withRecommendation, type History } from './history.ts';
@@ -18,6 +17,7 @@ import { limited, type Reason } from './limits.ts';
 import { metricOutcome, type MetricFailure, type MetricProposal } from './metric-outcome.ts';
 import type { PodsView, Tolerances } from './proposals.ts';
 import type { AutoscalerSettings } from './settings.ts';
+import { warning, type PlannedEvent } from '../planned-event.ts';
 
 const ofRules = (rules: HPAScalingRules | undefined, fallback: number): number =>
   rules?.tolerance === undefined ? fallback : Number(parseQuantity(rules.tolerance).nano) / 1e9;
@@ -54,12 +54,6 @@ export interface SelectorProblem {
   readonly condition: Reason;
 }
 
-export interface PlannedEvent {
-  readonly type: EventType;
-  readonly reason: string;
-  readonly message: string;
-}
-
 export interface Plan {
   /** the new number of replicas, with the reason; undefined if the number does not change */
   readonly rescale: { readonly replicas: number; readonly reason: string } | undefined;
@@ -68,7 +62,6 @@ export interface Plan {
   readonly history: History;
 }
 
-const warning = (reason: string, message: string): PlannedEvent => ({ type: 'Warning', reason, message });
 const minReplicasOf = ({ spec }: HorizontalPodAutoscaler): number => spec?.minReplicas ?? 1;
 const currentOf = ({ spec }: Scale): number => spec?.replicas ?? 0;
 

@@ -13,13 +13,7 @@ import {
 } from '../../../api/volumes/binding.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumePhase } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
-import type { EventType } from '../../../client/events.ts';
-
-export interface VolumeEvent {
-  readonly type: EventType;
-  readonly reason: string;
-  readonly message: string;
-}
+import { normal, warning, type PlannedEvent } from '../planned-event.ts';
 
 /**
  * The desired state of a volume and its claim. An omitted object stays unchanged. The volume is written first, so if
@@ -28,7 +22,7 @@ export interface VolumeEvent {
 export interface Binding {
   readonly volume?: PersistentVolume;
   readonly claim?: PersistentVolumeClaim;
-  readonly event?: VolumeEvent;
+  readonly event?: PlannedEvent;
 }
 
 export interface StorageView {
@@ -39,9 +33,6 @@ export interface StorageView {
   /** the class for claims without one; undefined if there is no default */
   readonly defaultClass: string | undefined;
 }
-
-const warning = (reason: string, message: string): VolumeEvent => ({ type: 'Warning', reason, message });
-const normal = (reason: string, message: string): VolumeEvent => ({ type: 'Normal', reason, message });
 
 /** Returns the claim with the phase Pending or Lost, and without a volume's properties in its status. */
 const inPhase = (claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): PersistentVolumeClaim => ({
