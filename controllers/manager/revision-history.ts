@@ -3,11 +3,11 @@ import { semanticEqual, specEqual } from '../../api/meta/deep-equal.ts';
 import type { ControllerRevision } from '../../api/types/apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/types/core-v1.ts';
 import { ifFound, isAlreadyExists } from '../../client/api-errors.ts';
+import { deleteByUid } from '../../client/delete-by-uid.ts';
 import { controllerRevisions } from '../../client/resources.ts';
 import type { Informer, KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
 import { claimObjects, controllerRef } from './claim.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteByUid } from './delete-by-uid.ts';
 import { templateHash } from './deployment/template-hash.ts';
 
 /**

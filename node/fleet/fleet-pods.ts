@@ -7,6 +7,7 @@ import type { Log } from '../../base/log.ts';
 import { simulatedRuntimeName } from '../../api/extensions/simulated-runtime.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { asOneDecision } from '../../client/as-one-decision.ts';
+import { deleteByUid } from '../../client/delete-by-uid.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { pods } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
@@ -187,10 +188,7 @@ export class FleetPods {
     const state = podStateAt(pod, startedMs, nowMs, ips, correct);
     if (!isDeleted || state.hasEnded) await this.#write(pod, state);
     if (state.nextMs !== undefined) return { requeueAfterMs: state.nextMs - nowMs };
-    if (!isDeleted) return undefined;
-    await ifFound(
-      this.#options.client.resource(pods).delete(name, namespace, { gracePeriodSeconds: 0, preconditions: { uid } }),
-    );
+    if (isDeleted) await deleteByUid(this.#options.client.resource(pods), pod, { gracePeriodSeconds: 0 });
     return undefined;
   }
 

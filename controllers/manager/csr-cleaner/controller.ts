@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
+import { deleteEach } from '../../../client/delete-by-uid.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteEach } from '../delete-by-uid.ts';
 import { periodicController } from '../periodic.ts';
 import { isOutdated } from './plan.ts';
 

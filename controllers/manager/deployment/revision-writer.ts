@@ -1,8 +1,9 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { semanticEqual, specEqual } from '../../../api/meta/deep-equal.ts';
-import { ifFound, isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
+import { isAlreadyExists, isNamespaceTerminating, messageOf } from '../../../client/api-errors.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments } from '../../../client/resources.ts';
 import { controllerOf, type ResourceClient } from '../../../client/types.ts';
@@ -81,10 +82,8 @@ export class RevisionWriter {
 
   /** Deletes ReplicaSets beyond the history limit. */
   async cleanup(deployment: Deployment, old: readonly ReplicaSet[]): Promise<void> {
-    for (const set of planCleanup(deployment, old)) {
-      const { name = '', namespace, uid } = set.metadata ?? {};
-      await ifFound(this.#sets.delete(name, namespace, { preconditions: { uid }, propagationPolicy: 'Background' }));
-    }
+    for (const set of planCleanup(deployment, old))
+      await deleteByUid(this.#sets, set, { propagationPolicy: 'Background' });
   }
 
   /** Throws a conflict if the spec has changed, because the rest of the sync would mix the old and the new one. */

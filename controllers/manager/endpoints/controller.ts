@@ -1,8 +1,8 @@
 import { isNamespaceTerminating } from '../../../client/api-errors.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf, type KubeObject } from '../../../client/types.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 import { podsOf, podsOfServices } from '../service-index.ts';
 import { hasManagedEndpoints } from '../service-ports.ts';

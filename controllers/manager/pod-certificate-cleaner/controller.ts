@@ -1,6 +1,6 @@
+import { deleteEach } from '../../../client/delete-by-uid.ts';
 import { podCertificateRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteEach } from '../delete-by-uid.ts';
 import { periodicController } from '../periodic.ts';
 
 const periodMs = 5 * 60_000;

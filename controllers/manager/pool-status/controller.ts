@@ -1,6 +1,7 @@
 import type { ResourcePoolStatusRequest } from '../../../api/types/resource-v1alpha3.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { isInvalid, messageOf } from '../../../client/api-errors.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import {
   deviceTaintRules,
   resourceClaims,
@@ -8,7 +9,6 @@ import {
   resourceSlices,
 } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { endMsOf, failedStatus, poolsStatus } from './plan.ts';

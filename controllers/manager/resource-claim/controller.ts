@@ -12,10 +12,10 @@ import type {
   ResourceClaimTemplate,
 } from '../../../api/types/resource-v1.ts';
 import { ifFound, messageOf } from '../../../client/api-errors.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../../../client/resources.ts';
 import { keyOf, type Informer, type KubeObject, type ResourceClient } from '../../../client/types.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { watch } from '../watch.ts';

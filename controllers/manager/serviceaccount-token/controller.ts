@@ -2,6 +2,7 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
 import { signToken } from '../../../base/crypto/json-web-token.ts';
 import { ifFound, isConflict, isNotFound } from '../../../client/api-errors.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { secrets, serviceAccounts } from '../../../client/resources.ts';
 import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -61,10 +62,8 @@ class AccountTokens {
     const plan = planToken(secret, account, this.#rootCa);
     const resource = this.#client.resource(secrets);
     try {
-      if (plan.action === 'delete') {
-        const { name = '', uid } = secret.metadata ?? {};
-        await resource.delete(name, namespace, { preconditions: { uid } });
-      } else if (plan.action === 'fill' && account !== undefined) {
+      if (plan.action === 'delete') await deleteByUid(resource, secret);
+      else if (plan.action === 'fill' && account !== undefined) {
         const token: Record<string, string> = plan.needsToken
           ? { token: Buffer.from(await this.#token(account, secret)).toString('base64') }
           : {};

@@ -1,8 +1,8 @@
 import { identityLabel, identityValue } from '../../../api/storageversion/server-identity.ts';
 import { rfc3339 } from '../../../base/clock.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { leases, storageVersions } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { periodicController } from '../periodic.ts';
 import { cleanedStatus } from './plan.ts';
 

@@ -1,7 +1,7 @@
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { secrets } from '../../../client/resources.ts';
 import { bootstrapTokenNamespace, bootstrapTokenType, remainingMs } from '../bootstrap-token.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { reconciler } from '../reconciler.ts';
 
 /** Deletes expired bootstrap tokens. */

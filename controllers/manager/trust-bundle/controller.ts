@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { ClusterTrustBundle } from '../../../api/types/certificates-v1.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { clusterTrustBundles } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteByUid } from '../delete-by-uid.ts';
 import { ensureCreated } from '../ensure-object.ts';
 import { idleController } from '../idle-controller.ts';
 import { keyReconciler } from '../key-reconciler.ts';

@@ -1,4 +1,5 @@
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { recordBackoffEvents } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339, type Clock } from '../../../base/clock.ts';
@@ -348,15 +349,7 @@ export class PodWorkers {
     }
     if (!isDeleting || unreported !== undefined) return;
     // check `deleted` again: a restore may have replaced the pod meanwhile, with the same uid
-    if (!record.deleted && pod) {
-      const { name = '', namespace, uid } = pod.metadata ?? {};
-      try {
-        const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-        await this.#options.client.resource(pods).delete(name, namespace, options);
-      } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
-      }
-    }
+    if (!record.deleted && pod) await deleteByUid(this.#options.client.resource(pods), pod, { gracePeriodSeconds: 0 });
     await this.#forget(record, observed);
   }
 

@@ -2,7 +2,8 @@ import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { pods } from '../../../client/resources.ts';
 import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
 import { PeriodicTask } from '../../../base/time/periodic-task.ts';
@@ -177,13 +178,7 @@ export class StaticPods {
     }
   }
 
-  async #removeMirror({ metadata }: Pod): Promise<void> {
-    const { name = '', namespace, uid } = metadata ?? {};
-    const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-    try {
-      await this.#options.client.resource(pods).delete(name, namespace, options);
-    } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error;
-    }
+  #removeMirror(mirror: Pod): Promise<void> {
+    return deleteByUid(this.#options.client.resource(pods), mirror, { gracePeriodSeconds: 0 });
   }
 }

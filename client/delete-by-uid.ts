@@ -1,14 +1,15 @@
-import { isConflict, isNotFound } from '../../client/api-errors.ts';
-import type { KubeObject, ResourceClient } from '../../client/types.ts';
+import { isConflict, isNotFound } from './api-errors.ts';
+import type { DeleteOptions, KubeObject, ResourceClient } from './types.ts';
 
-/**
- * Deletes this object by its uid, so it never deletes another object with the same name. Succeeds if it is already
- * gone.
- */
-export async function deleteByUid<T extends KubeObject>(client: ResourceClient<T>, object: T): Promise<void> {
+/** Deletes this object, but never another one with the same name. Succeeds if it is already gone. */
+export async function deleteByUid<T extends KubeObject>(
+  client: ResourceClient<T>,
+  object: T,
+  options?: DeleteOptions,
+): Promise<void> {
   const { name = '', namespace, uid } = object.metadata ?? {};
   try {
-    await client.delete(name, namespace, { preconditions: { uid } });
+    await client.delete(name, namespace, { ...options, preconditions: { uid } });
   } catch (error) {
     // A conflict means that another object has this name now.
     if (!isNotFound(error) && !isConflict(error)) throw error;
