@@ -1,3 +1,4 @@
+import { mainAndSidecars } from './containers.ts';
 import type { Container, Pod } from '../types/core-v1.ts';
 
 /** A port of the node that a pod uses. */
@@ -15,10 +16,9 @@ export const portsClash = (a: HostPort, b: HostPort): boolean =>
 
 /** Returns the host ports of containers and sidecars. Other init containers do not count: they run only briefly. */
 export function hostPortsOf(pod: Pod): HostPort[] {
-  const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const portsOf = (container: Container): HostPort[] =>
     (container.ports ?? [])
       .filter((port) => (port.hostPort ?? 0) > 0)
       .map((port) => ({ protocol: port.protocol ?? 'TCP', ip: port.hostIP || anyAddress, port: port.hostPort ?? 0 }));
-  return [...(pod.spec?.containers ?? []), ...sidecars].flatMap(portsOf);
+  return mainAndSidecars(pod).flatMap(portsOf);
 }

@@ -1,4 +1,5 @@
-import type { Container, Pod, Service, ServicePort } from '../../api/types/core-v1.ts';
+import { mainAndSidecars } from '../../api/pods/containers.ts';
+import type { Pod, Service, ServicePort } from '../../api/types/core-v1.ts';
 import { endpointAddressOf } from './endpoint-address.ts';
 
 export interface ResolvedPort {
@@ -13,8 +14,7 @@ function resolvePort(port: ServicePort, pod: Pod): number | undefined {
   const target =
     port.targetPort === undefined || port.targetPort === 0 || port.targetPort === '' ? port.port : port.targetPort;
   if (typeof target === 'number') return target;
-  const restartable = (pod.spec?.initContainers ?? []).filter((c: Container) => c.restartPolicy === 'Always');
-  for (const container of [...(pod.spec?.containers ?? []), ...restartable]) {
+  for (const container of mainAndSidecars(pod)) {
     for (const candidate of container.ports ?? []) {
       if (candidate.name === target && (candidate.protocol ?? 'TCP') === (port.protocol ?? 'TCP'))
         return candidate.containerPort;

@@ -1,6 +1,6 @@
 import { isReady } from '../../api/meta/conditions.ts';
+import { mainAndSidecars, containerNamed } from '../../api/pods/containers.ts';
 import { isPodFinished } from '../../api/pods/pod-phase.ts';
-import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -43,8 +43,7 @@ function isSettled(pod: Pod): boolean {
   // a readiness gate can make a ready pod unready at any time
   if (pod.spec?.readinessGates?.length) return false;
   const deadline = pod.spec?.activeDeadlineSeconds;
-  const running = [...(pod.spec?.initContainers ?? []).filter(isSidecar), ...(pod.spec?.containers ?? [])];
-  return isReady(pod) && deadline === undefined && running.every((c) => !processOf(pod, c).exit);
+  return isReady(pod) && deadline === undefined && mainAndSidecars(pod).every((c) => !processOf(pod, c).exit);
 }
 
 const hasRun = ({ status }: Pod): boolean =>
@@ -196,7 +195,6 @@ export class FleetPods {
     const { clock, hostIps, client } = this.#options;
     const { name = '', namespace, uid, annotations = {} } = pod.metadata ?? {};
     const record = { ...newRecord(uid ?? ''), restarts: new Map(moment.restarts), waiting: new Map(moment.waiting) };
-    const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
     const status: PodStatus = podStatus({
       pod,
       observed: moment.observed,
@@ -204,7 +202,7 @@ export class FleetPods {
       probes: (id) => {
         const container = moment.observed.containers.find((each) => each.id === id)?.metadata.name ?? '';
         const { ready, started } = simulationOf(annotations, container);
-        const { readinessProbe, startupProbe } = containers.find((each) => each.name === container) ?? {};
+        const { readinessProbe, startupProbe } = containerNamed(pod, container) ?? {};
         return {
           ready: !readinessProbe || ready !== 'false',
           started: !startupProbe || started !== 'false',

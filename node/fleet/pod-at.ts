@@ -1,3 +1,4 @@
+import { containerNamed } from '../../api/pods/containers.ts';
 import { isSidecar, restartsOnExit } from '../../api/pods/restart-policy.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../cri/types.ts';
@@ -180,10 +181,9 @@ export function podAfterStop(
   toldMs: number,
   killedMs: number,
 ): ObservedPod & { endMs: number } {
-  const all = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
   const ends = observed.containers.map((container) => {
     if (container.state !== containerState.running) return container;
-    const definition = all.find(({ name }) => name === container.metadata.name);
+    const definition = containerNamed(pod, container.metadata.name);
     const { exit, termCode, termAfterMs = 0 }: Partial<SimulatedProcess> = definition ? processOf(pod, definition) : {};
     const obeys = termCode !== undefined && toldMs + termAfterMs <= killedMs;
     const endMs = obeys ? toldMs + termAfterMs : killedMs;

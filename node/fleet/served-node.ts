@@ -1,3 +1,4 @@
+import { containerNamed } from '../../api/pods/containers.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../base/clock.ts';
 import { ifFound } from '../../client/api-errors.ts';
@@ -117,9 +118,7 @@ class Answer {
     if (opened === undefined) throw new Error(`container "${id}" was not found`);
     const { pod, container } = opened;
     const { name } = container.metadata;
-    const definition = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].find(
-      (each) => each.name === name,
-    );
+    const definition = containerNamed(pod, name);
     const command = [...(definition?.command ?? []), ...(definition?.args ?? [])];
     const lines = definition ? loggedLines(processOf(pod, definition), command, definition.image ?? '') : [];
     const startedMs = Math.round(container.startedAt / 1e6);

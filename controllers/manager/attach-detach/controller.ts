@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type {
   CSIPersistentVolumeSource,
@@ -42,10 +43,7 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
 
 /** True if the pod will run no container again. A pod deleted before it starts may never reach a final phase. */
 function isDone(pod: Pod): boolean {
-  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {};
-  const isIdle = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].every(
-    ({ state }) => state?.waiting ?? state?.terminated,
-  );
+  const isIdle = allContainerStatuses(pod).every(({ state }) => state?.waiting ?? state?.terminated);
   return isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && isIdle);
 }
 

@@ -1,6 +1,6 @@
 import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
+import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { aggregateResources } from '../../../api/pods/pod-quantities.ts';
-import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
 /** Returns the whole pod's request for the resource, if the pod sets `spec.resources.requests`; otherwise undefined. */
@@ -21,7 +21,7 @@ export function requestOf(pod: Pod, resource: string, only: string | undefined):
   const whole = only === undefined ? ofWholePod(pod, resource) : undefined;
   if (whole !== undefined) return whole;
   const { name: podName } = pod.metadata ?? {};
-  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(isSidecar)];
+  const all = mainAndSidecars(pod);
   const counted = only === undefined ? all : all.filter(({ name }) => name === only);
   if (only !== undefined && counted.length === 0) throw new Error(`container ${only} not found in Pod ${podName}`);
   return counted.reduce((sum, { name, resources }) => {

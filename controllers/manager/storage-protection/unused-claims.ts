@@ -1,4 +1,5 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, PersistentVolumeClaimCondition, Pod } from '../../../api/types/core-v1.ts';
@@ -17,10 +18,7 @@ const claimIndex = 'persistentVolumeClaim';
 export const claimKeysOf = (pod: Pod): string[] =>
   claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
-const runsContainer = ({ status = {} }: Pod): boolean =>
-  [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses]
-    .flat()
-    .some((container) => container?.state?.running !== undefined);
+const runsContainer = (pod: Pod): boolean => allContainerStatuses(pod).some(({ state }) => state?.running);
 
 /** True if the pod has finished, or is being deleted and runs no container. */
 const isOver = (pod: Pod): boolean =>

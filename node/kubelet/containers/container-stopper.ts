@@ -1,3 +1,4 @@
+import { containerNamed } from '../../../api/pods/containers.ts';
 import type { LifecycleHandler, Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs } from '../../../base/clock.ts';
 import { atMost } from '../at-most.ts';
@@ -86,8 +87,7 @@ export class ContainerStopper {
     const { id, name, withoutHook } = action;
     const known = this.#hooks.get(id);
     if (known) return known;
-    const all = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
-    const container = all.find((each) => each.name === name);
+    const container = pod && containerNamed(pod, name);
     const hook = container?.lifecycle?.preStop;
     if (!pod || !container || !hook || withoutHook || untilMs <= elapsedMs(this.#options.clock)) return undefined;
     const target = { pod, container, containerId: id, podIp: pod.status?.podIP ?? '' };

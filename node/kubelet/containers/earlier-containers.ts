@@ -1,4 +1,5 @@
 import { parseTime } from '../../../api/meta/time.ts';
+import { allContainers, allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 
@@ -41,11 +42,9 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
  * Returns the runs of simulated containers that a pod's status records.
  * After a restore from a snapshot, the kubelet uses them to resume the pod with its old container ids.
  */
-export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
-  const statusLists = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
-  const statuses = statusLists.flatMap((list) => list ?? []);
-  const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
-  return containers.flatMap((container) => {
+export function earlierContainers(pod: Pod): EarlierContainer[] {
+  const statuses = allContainerStatuses(pod);
+  return allContainers(pod).flatMap((container) => {
     const found = statuses.find(({ name }) => name === container.name);
     return found ? runsOf(container, found) : [];
   });

@@ -1,7 +1,7 @@
 import { unitsOf } from '../../../api/meta/quantity.ts';
+import { mainAndSidecars, containerNamed } from '../../../api/pods/containers.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
-import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ContainerStats } from '../stats/summary-types.ts';
 import type { Observations } from './observations.ts';
@@ -40,10 +40,9 @@ export function evictionMessage(
     const quantity = 'text' in value ? value.text : binaryQuantity(amountIn(value, found.capacity));
     parts.push(`Threshold quantity: ${quantity}, available: ${binaryQuantity(found.available)}. `);
   }
-  const specs = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   for (const container of stats?.containers ?? []) {
     const used = usedBy(container, resource);
-    const spec = specs.find(({ name }) => name === container.name);
+    const spec = containerNamed(pod, container.name);
     const request = spec?.resources?.requests?.[resource] ?? '0';
     if (spec === undefined || used === undefined || used <= amountOf(resource, request)) continue;
     const amounts = `was using ${binaryQuantity(used)}, request is ${request}`;
@@ -77,7 +76,7 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
   if (total > 0 && (stats[storage]?.usedBytes ?? 0) > total) {
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${binaryQuantity(total)}. `;
   }
-  const specs = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(isSidecar)];
+  const specs = mainAndSidecars(pod);
   for (const container of stats.containers) {
     const limit = specs.find(({ name }) => name === container.name)?.resources?.limits?.[storage];
     if (exceeds(usedBy(container, storage) ?? 0, limit)) {

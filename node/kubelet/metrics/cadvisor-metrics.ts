@@ -1,4 +1,5 @@
 import { parseTime } from '../../../api/meta/time.ts';
+import { containerNamed, allContainerStatuses } from '../../../api/pods/containers.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
@@ -18,9 +19,8 @@ interface Row {
 const msOf = (time: string): number => parseTime(time).seconds * 1000;
 const idAfterScheme = /^[^:]*:\/\//;
 
-function statusOf({ status }: Pod, name: string): { image: string; id: string } {
-  const all = [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses];
-  const found = all.flatMap((list) => list ?? []).find((each) => each.name === name);
+function statusOf(pod: Pod, name: string): { image: string; id: string } {
+  const found = allContainerStatuses(pod).find((each) => each.name === name);
   return { image: found?.image ?? '', id: (found?.containerID ?? '').replace(idAfterScheme, '') };
 }
 
@@ -30,9 +30,7 @@ function rowsOfPod(stats: PodStats, pod: Pod | undefined): Row[] {
   const own = { container: '', id: cgroup, image: '', name: '', namespace, pod: name };
   const containers = stats.containers.map((container): Row => {
     const { image, id } = pod ? statusOf(pod, container.name) : { image: '', id: '' };
-    const spec = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])].find(
-      (each) => each.name === container.name,
-    );
+    const spec = pod && containerNamed(pod, container.name);
     return {
       labels: { container: container.name, id: `${cgroup}/${id}`, image, name: id, namespace, pod: name },
       stats: container,

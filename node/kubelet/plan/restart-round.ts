@@ -1,3 +1,4 @@
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { mayRestartAllContainers, restartsAllContainers } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
@@ -17,11 +18,10 @@ export const roundOf = ({ annotations }: Pick<ObservedContainer, 'annotations'>)
   Number(annotations[roundAnnotation] ?? 0);
 
 /** Returns the current round. Ephemeral containers do not count. */
-export function currentRound({ spec }: Pod, observed: ObservedPod): number {
-  if (!mayRestartAllContainers(spec)) return 0;
-  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+export function currentRound(pod: Pod, observed: ObservedPod): number {
+  if (!mayRestartAllContainers(pod.spec)) return 0;
   const rounds = observed.containers.map((found) => {
-    const container = containers.find(({ name }) => name === found.metadata.name);
+    const container = containerNamed(pod, found.metadata.name);
     if (container === undefined) return 0;
     const endsRound = found.state === containerState.exited && restartsAllContainers(container, found.exitCode);
     return roundOf(found) + (endsRound ? 1 : 0);

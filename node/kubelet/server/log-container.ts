@@ -1,9 +1,8 @@
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 
-const statusOf = ({ status }: Pod, name: string): ContainerStatus | undefined =>
-  [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses]
-    .map((statuses) => statuses?.find((each) => each.name === name))
-    .find((found) => found !== undefined);
+const statusOf = (pod: Pod, name: string): ContainerStatus | undefined =>
+  allContainerStatuses(pod).find((each) => each.name === name);
 
 const pullMessages: Readonly<Record<string, string>> = {
   ErrImagePull: "image can't be pulled",

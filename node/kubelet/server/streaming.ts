@@ -1,6 +1,7 @@
 /** Serves exec, attach and portForward: asks the runtime for a streaming URL, and proxies the client to that URL. */
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -35,10 +36,8 @@ async function podOf(node: ServedNode, [, namespace = '', name = '']: readonly s
   return pod;
 }
 
-export function runningContainer({ status }: Pod, name: string): ContainerStatus | undefined {
-  const all = [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses];
-  return all.flatMap((list) => list ?? []).find((each) => each.name === name && each.state?.running !== undefined);
-}
+export const runningContainer = (pod: Pod, name: string): ContainerStatus | undefined =>
+  allContainerStatuses(pod).find((each) => each.name === name && each.state?.running !== undefined);
 
 interface Streams {
   readonly stdin: boolean;

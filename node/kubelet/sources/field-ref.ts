@@ -1,3 +1,4 @@
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { goQuote } from '../../../api/meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../../../api/meta/quantity.ts';
@@ -54,8 +55,7 @@ export function resourceValue(
   self: Container | undefined,
   node: NodeFacts,
 ): string {
-  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const container = selector.containerName ? all.find(({ name }) => name === selector.containerName) : self;
+  const container = selector.containerName ? containerNamed(pod, selector.containerName) : self;
   const match = /^(requests|limits)\.(.+)$/.exec(selector.resource);
   if (!container) throw new Error(`container ${selector.containerName} not found`);
   if (!match) throw new Error(`unsupported container resource: ${selector.resource}`);

@@ -1,5 +1,6 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
 import { quantityTexts } from '../../../api/meta/quantity-list.ts';
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
@@ -33,8 +34,7 @@ export function phaseOf(pod: Pod, statuses: ContainerStatuses, ending: boolean):
   const hasEnded = ending && !isRunning;
   const restarts = ({ name, state }: ContainerStatus, { exitCode }: ContainerStateTerminated): boolean => {
     if (hasEnded || state?.waiting) return !hasEnded;
-    const container = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].find((each) => each.name === name);
-    return restartsOnExit(container ?? { name }, spec, exitCode);
+    return restartsOnExit(containerNamed({ spec }, name) ?? { name }, spec, exitCode);
   };
   const failedInit = statuses.init.some((status) => {
     const end = sidecars.has(status.name) ? undefined : endOf(status);

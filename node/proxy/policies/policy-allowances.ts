@@ -4,8 +4,8 @@
  */
 import { ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
-import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
@@ -195,7 +195,7 @@ class PolicyReader {
     if (port === undefined) return own;
     if (typeof port === 'number') return { ...own, range: [port, endPort ?? port] };
     const named = targets.flatMap((pod) =>
-      [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers?.filter(isSidecar) ?? [])]
+      mainAndSidecars(pod)
         .flatMap((container) => container.ports ?? [])
         .filter((each) => each.name === port && (each.protocol ?? 'TCP') === protocol)
         .map(({ containerPort }) => ({ ip: this.#addressOf(pod), port: containerPort })),
