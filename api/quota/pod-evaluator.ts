@@ -5,6 +5,7 @@ import { qosClassOf } from '../pods/qos-class.ts';
 import type { Pod, PodAffinityTerm, ScopedResourceSelectorRequirement } from '../types/core-v1.ts';
 import { countName, matchesScope, one, type Evaluator } from './evaluator.ts';
 import { addLists, quantityList, type QuantityList } from '../meta/quantity-list.ts';
+import { isNativeResource } from '../validation/resource-names.ts';
 
 const podCount = countName('', 'pods');
 const podNames: ReadonlySet<string> = new Set([
@@ -33,13 +34,12 @@ const requestsPrefix = 'requests.';
 const implicitPrefix = 'deviceclass.resource.kubernetes.io/';
 const byRequestAndLimit = ['cpu', 'memory', 'ephemeral-storage'];
 
-const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
 /** true for an extended resource as a container names it: `example.com/gpu` */
 const isExtended = (name: string): boolean =>
-  (!isNative(name) && !name.startsWith(requestsPrefix)) || name.startsWith(implicitPrefix);
+  (!isNativeResource(name) && !name.startsWith(requestsPrefix)) || name.startsWith(implicitPrefix);
 /** true for an extended resource as a quota names it: `requests.example.com/gpu` */
 const isExtendedName = (name: string): boolean =>
-  name.startsWith(requestsPrefix) && (!isNative(name) || name.startsWith(requestsPrefix + implicitPrefix));
+  name.startsWith(requestsPrefix) && (!isNativeResource(name) || name.startsWith(requestsPrefix + implicitPrefix));
 
 /** Converts requests and limits to usage, keyed by quota resource name. */
 function computeUsage(requests: QuantityList, limits: QuantityList): Map<string, Quantity> {

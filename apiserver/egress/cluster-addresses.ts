@@ -1,4 +1,5 @@
 import { isPodFinished } from '../../api/pods/pod-phase.ts';
+import { podRangesOf } from '../../api/pods/pod-ranges.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import { formatIp, isMapped, parseIp, type IpAddress } from '../../api/meta/ip.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
@@ -16,8 +17,6 @@ const runtimeKindOf = (references: readonly (string | undefined)[]): RuntimeKind
 
 const nodeRuntime = (node: Node | undefined): RuntimeKind =>
   runtimeKindOf([node?.status?.nodeInfo?.containerRuntimeVersion]);
-
-const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 
 /** Converts an IPv4-mapped IPv6 address to IPv4, because both forms reach the same host. */
 const plain = (ip: IpAddress): IpAddress => (isMapped(ip) ? ip.slice(12) : ip);
@@ -60,14 +59,14 @@ export class ClusterAddresses {
     const name = node.metadata?.name ?? '';
     const before = this.#nodes.get(name);
     this.#nodes.set(name, node);
-    if (before !== undefined && rangesOf(before).join() === rangesOf(node).join()) return;
-    for (const cidr of before === undefined ? [] : rangesOf(before)) this.#nodeRanges.remove(cidr, name);
-    for (const cidr of rangesOf(node)) this.#nodeRanges.add(cidr, name);
+    if (before !== undefined && podRangesOf(before).join() === podRangesOf(node).join()) return;
+    for (const cidr of before === undefined ? [] : podRangesOf(before)) this.#nodeRanges.remove(cidr, name);
+    for (const cidr of podRangesOf(node)) this.#nodeRanges.add(cidr, name);
   }
 
   removeNode(name: string): void {
     const node = this.#nodes.get(name);
-    if (node !== undefined) for (const cidr of rangesOf(node)) this.#nodeRanges.remove(cidr, name);
+    if (node !== undefined) for (const cidr of podRangesOf(node)) this.#nodeRanges.remove(cidr, name);
     this.#nodes.delete(name);
   }
 

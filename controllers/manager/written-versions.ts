@@ -1,8 +1,9 @@
+import { versionOf } from '../../api/meta/kube-object.ts';
 import { keyOf, type KubeObject } from '../../client/types.ts';
 
 /** Remembers a controller's last write of each object, so that the controller does not act on a stale cached copy. */
 export class WrittenVersions {
-  readonly #versions = new Map<string, { readonly uid?: string; readonly version: bigint }>();
+  readonly #versions = new Map<string, { readonly uid?: string; readonly version: number }>();
 
   wrote(object: KubeObject): void {
     this.#versions.set(keyOf(object), { uid: object.metadata?.uid, version: versionOf(object) });
@@ -18,6 +19,3 @@ export class WrittenVersions {
     this.#versions.delete(key);
   }
 }
-
-/** Resource versions must be compared as numbers, not as strings. The API guarantees their order since 1.35. */
-const versionOf = ({ metadata }: KubeObject): bigint => BigInt(metadata?.resourceVersion || 0);

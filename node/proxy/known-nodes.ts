@@ -1,4 +1,5 @@
 import { masked, parseCidr, parseIp } from '../../api/meta/ip.ts';
+import { podRangesOf } from '../../api/pods/pod-ranges.ts';
 import type { Node } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
@@ -7,9 +8,6 @@ import { halvesOf } from '../cri/pod-addresses.ts';
 const zoneLabel = 'topology.kubernetes.io/zone';
 
 export const zoneOf = (node: Node | undefined): string => node?.metadata?.labels?.[zoneLabel] ?? '';
-
-const podRangesOf = (node: Node | undefined): string[] =>
-  node?.spec?.podCIDRs ?? (node?.spec?.podCIDR ? [node.spec.podCIDR] : []);
 
 function contains(cidr: string, address: string): boolean {
   const range = parseCidr(cidr);

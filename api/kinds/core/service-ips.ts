@@ -5,7 +5,8 @@ import { oneOfIfSet } from '../../validation/field-checks.ts';
 
 const ips = 'spec.clusterIPs';
 const families = ['IPv4', 'IPv6'];
-const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
+export const isHeadless = (spec: ServiceSpec): boolean =>
+  spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 
 function validateShape(spec: ServiceSpec): FieldError[] {
   const list = spec.clusterIPs ?? [];

@@ -17,20 +17,19 @@ import {
   qualifiedName,
 } from '../../validation/field-checks.ts';
 import { validateRangesAnnotation, validateTopologyAnnotations } from './service-annotations.ts';
-import { validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
+import { isHeadless, validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
 
 const affinityTimeoutMax = 86_400;
 const policies = ['Cluster', 'Local'];
 /** the Service types that have a cluster IP */
 const clusterIpTypes = ['ClusterIP', 'NodePort', 'LoadBalancer'];
 
-const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 export const isExternallyAccessible = (spec: ServiceSpec): boolean =>
   spec.type === 'LoadBalancer' ||
   spec.type === 'NodePort' ||
   (spec.type === 'ClusterIP' && (spec.externalIPs?.length ?? 0) > 0);
-const needsHealthCheck = (spec: ServiceSpec): boolean =>
-  spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
+export const needsHealthCheck = (spec: ServiceSpec | undefined): boolean =>
+  spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 
 function validateType(spec: ServiceSpec): FieldError[] {
   const errors: FieldError[] = [];

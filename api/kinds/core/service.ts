@@ -6,6 +6,7 @@ import { kind } from '../kind.ts';
 import { hintsAnnotation, topologyModeAnnotation } from './service-annotations.ts';
 import {
   isExternallyAccessible,
+  needsHealthCheck,
   validateService,
   validateServiceStatusUpdate,
   validateServiceUpdate,
@@ -17,8 +18,6 @@ const usesNodePorts = (service: Service): boolean =>
 export const allocatesNodePorts = ({ spec }: Service): boolean =>
   spec?.type === 'NodePort' || (spec?.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false);
 
-const needsHealthCheck = ({ spec }: Service): boolean =>
-  spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 const nodePortsOf = ({ spec }: Service): number[] => (spec?.ports ?? []).flatMap(({ nodePort }) => nodePort || []);
 
 /** On update, a port that omits `nodePort` keeps its old one (matched by port name), unless another port took it. */
@@ -47,7 +46,7 @@ function keepAllocated(service: Service, old: Service): void {
     spec.clusterIPs = spec.clusterIP ? [spec.clusterIP] : undefined;
   }
   if (allocatesNodePorts(service) && allocatesNodePorts(old)) keepNodePorts(service, old);
-  if (needsHealthCheck(service) && needsHealthCheck(old)) spec.healthCheckNodePort ||= before.healthCheckNodePort;
+  if (needsHealthCheck(spec) && needsHealthCheck(before)) spec.healthCheckNodePort ||= before.healthCheckNodePort;
 }
 
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
@@ -71,7 +70,7 @@ function dropUnused(service: Service, old: Service): void {
     if (nodePortsOf(service).every((port) => known.has(port)))
       for (const port of spec.ports ?? []) delete port.nodePort;
   }
-  if (needsHealthCheck(old) && !needsHealthCheck(service) && spec.healthCheckNodePort === before.healthCheckNodePort) {
+  if (needsHealthCheck(before) && !needsHealthCheck(spec) && spec.healthCheckNodePort === before.healthCheckNodePort) {
     delete spec.healthCheckNodePort;
   }
   if (before.type === 'LoadBalancer' && spec.type !== 'LoadBalancer') {

@@ -1,4 +1,5 @@
 import { nodePortOutOfRange, nodePortTaken } from '../../../api/kinds/core/service-allocation-errors.ts';
+import { needsHealthCheck } from '../../../api/kinds/core/service-validation.ts';
 import { allocatesNodePorts } from '../../../api/kinds/core/service.ts';
 import { newInternalError, newInvalid } from '../../../api/meta/status.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
@@ -40,9 +41,6 @@ function portsOnlyIn(service: Service | undefined, other: Service | undefined): 
   const known = new Set(nodePortsOf(other));
   return nodePortsOf(service).filter((port) => !known.has(port));
 }
-
-const needsHealthCheck = (service: Service | undefined): boolean =>
-  service?.spec?.type === 'LoadBalancer' && service.spec.externalTrafficPolicy === 'Local';
 
 /** Allocates the node ports of Services, including the ports for health checks. */
 export class NodePorts {
@@ -92,7 +90,7 @@ export class NodePorts {
     const needsMore =
       nodePortsOf(service).some((port) => !own.has(port)) ||
       (allocatesNodePorts(service) && (service.spec?.ports ?? []).some(({ nodePort }) => !nodePort)) ||
-      (needsHealthCheck(service) && !needsHealthCheck(before));
+      (needsHealthCheck(service.spec) && !needsHealthCheck(before?.spec));
     if (!needsMore) return { ports: own, revision: 0 };
     const range = this.#allPortKeys();
     const { kvs, revision } = await this.#options.client.range({ ...range, keysOnly: true });
@@ -156,7 +154,7 @@ export class NodePorts {
   /** Chooses the port at which load balancers ask whether a node has pods of the Service. */
   #settleHealthCheck(service: Service, before: Service | undefined, used: ReadonlySet<number>): void {
     const { spec } = service;
-    if (spec === undefined || !needsHealthCheck(service) || needsHealthCheck(before)) return;
+    if (spec === undefined || !needsHealthCheck(service.spec) || needsHealthCheck(before?.spec)) return;
     const wanted = spec.healthCheckNodePort ?? 0;
     if (wanted === 0) {
       spec.healthCheckNodePort = this.#freePort(used);

@@ -1,7 +1,7 @@
+import { podRangesOf } from '../../../api/pods/pod-ranges.ts';
 import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
 import type { Route } from '../provider.ts';
 
-const cidrsOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 const same = (a: Route) => (b: Route) => a.node === b.node && a.cidr === b.cidr;
 
 export interface RoutePlan {
@@ -18,7 +18,7 @@ export function planRoutes(
   routes: readonly Route[],
   isOurs: (cidr: string) => boolean,
 ): RoutePlan {
-  const wanted = nodes.flatMap((node) => cidrsOf(node).map((cidr) => ({ node: node.metadata?.name ?? '', cidr })));
+  const wanted = nodes.flatMap((node) => podRangesOf(node).map((cidr) => ({ node: node.metadata?.name ?? '', cidr })));
   return {
     create: wanted.filter((route) => !routes.some(same(route))),
     delete: routes.filter((route) => isOurs(route.cidr) && !wanted.some(same(route))),
@@ -32,7 +32,7 @@ export function planRoutes(
 export function networkCondition(node: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
   const before = node.status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
   const wanted = hasRoute ? 'False' : 'True';
-  if (before?.status === wanted || cidrsOf(node).length === 0) return undefined;
+  if (before?.status === wanted || podRangesOf(node).length === 0) return undefined;
   const [reason, message] = hasRoute
     ? ['RouteCreated', 'RouteController created a route']
     : ['NoRouteCreated', 'RouteController failed to create a route'];

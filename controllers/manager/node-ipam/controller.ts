@@ -1,3 +1,4 @@
+import { podRangesOf } from '../../../api/pods/pod-ranges.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { Controller, ControllerContext, NodeRanges } from '../controller-context.ts';
@@ -8,8 +9,7 @@ import { RangePool } from './range-pool.ts';
 /** Finds pod CIDRs for a node that has none; undefined if none are available at the moment. */
 export type ChooseRanges = (node: Node) => Promise<readonly string[] | undefined>;
 
-const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
-const needsRanges = (node: Node): boolean => rangesOf(node).length === 0 && !node.metadata?.deletionTimestamp;
+const needsRanges = (node: Node): boolean => podRangesOf(node).length === 0 && !node.metadata?.deletionTimestamp;
 
 /** Assigns each new node the pod CIDRs that `choose` returns. */
 export function rangeController(context: ControllerContext, choose: ChooseRanges): Controller {
@@ -40,7 +40,7 @@ function rangeAllocator(context: ControllerContext, ranges: NodeRanges): Control
   set('/services', ranges.serviceCidrs);
   const note = (node: Node): void => {
     // if the cached node shows no ranges, free nothing: the cache may lag behind our own assignment
-    if (rangesOf(node).length > 0) set(node.metadata?.name ?? '', rangesOf(node));
+    if (podRangesOf(node).length > 0) set(node.metadata?.name ?? '', podRangesOf(node));
   };
   context.informers.informer(nodes).addHandlers({
     added: note,
