@@ -10,6 +10,7 @@ import {
   nodes,
   persistentVolumeClaims,
   podDisruptionBudgets,
+  podGroups,
   pods,
   replicaSets,
   resourceQuotas,
@@ -50,11 +51,11 @@ const cluster: readonly [ResourceRef, KubeObject][] = [
   [pods, pod('Pending')],
 ];
 
-/** Fills the informers with `cluster`, updates one object to `changed`, and returns the work queues that get a key. */
-async function wokenBy(ref: ResourceRef, changed: KubeObject): Promise<string[]> {
+/** Fills the informers with `objects`, makes a change, and returns the work queue of each key that is enqueued. */
+async function enqueued(objects: typeof cluster, change: (informers: FakeInformers) => void): Promise<string[]> {
   const informers = new FakeInformers();
-  for (const [kind, existing] of cluster) informers.set(kind, existing);
-  const woken = new Set<string>();
+  for (const [kind, existing] of objects) informers.set(kind, existing);
+  const queues: string[] = [];
   const context = {
     informers,
     client: { resource: () => ({}) },
@@ -62,14 +63,18 @@ async function wokenBy(ref: ResourceRef, changed: KubeObject): Promise<string[]>
     clock: systemClock,
     random: systemRandom,
     log: silentLog,
-    queueMetrics: { added: (queue: string) => woken.add(queue) },
+    queueMetrics: { added: (queue: string) => queues.push(queue) },
     recorder: () => ({ event: () => {}, stop: async () => {} }),
   } as unknown as ControllerContext;
   const controllers = Object.values(controllerFactories).map((factory) => factory(context));
-  informers.set(ref, changed);
+  change(informers);
   await Promise.all(controllers.map((controller) => controller.stop()));
-  return [...woken].sort();
+  return queues;
 }
+
+/** Returns the work queues that get a key when one object of `cluster` is updated to `changed`. */
+const wokenBy = async (ref: ResourceRef, changed: KubeObject): Promise<string[]> =>
+  [...new Set(await enqueued(cluster, (informers) => informers.set(ref, changed)))].sort();
 
 void t.test('only the controllers that need an event are woken', async (t) => {
   t.strictSame(await wokenBy(nodes, node('08:05')), ['node-lifecycle'], 'a heartbeat');
@@ -89,4 +94,18 @@ void t.test('a new claim wakes the SELinux warning controller only if it names a
     (await wokenBy(persistentVolumeClaims, object('data', { spec }))).includes('selinux_warning');
   t.equal(await wakes({ volumeName: 'disk' }), true);
   t.equal(await wakes({}), false);
+});
+
+void t.test('a deleted pod wakes only its own terminating claim and group', async (t) => {
+  const finalizers = ['kubernetes.io/pvc-protection', 'scheduling.k8s.io/podgroup-protection'];
+  const terminating = ['a', 'b', 'c'].flatMap((name): typeof cluster => [
+    [persistentVolumeClaims, object(name, {}, { finalizers, deletionTimestamp: 'now' })],
+    [podGroups, object(name, {}, { finalizers, deletionTimestamp: 'now' })],
+  ]);
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'b' } }];
+  const user = object('p', { spec: { nodeName: 'n1', volumes, schedulingGroup: { podGroupName: 'b' } } });
+  const queues = await enqueued([...terminating, [pods, user]], (informers) =>
+    informers.delete<KubeObject>(pods, user),
+  );
+  t.strictSame(queues.filter((queue) => queue.endsWith('protection')).sort(), ['podgroupprotection', 'pvcprotection']);
 });
