@@ -164,6 +164,15 @@ void t.test('apply accepts and keeps unknown fields at any depth below x-kuberne
   t.end();
 });
 
+void t.test('the properties of a schema without a type decide how they merge', (t) => {
+  const tags: SchemaProps = { type: 'array', items: { type: 'string' }, [listType]: 'set' };
+  const schema = typedCustomSchema({ properties: { spec: { [preserve]: true, properties: { tags } } } });
+  const merged = mergeObjects({ spec: { tags: ['a'], other: 1 } }, { spec: { tags: ['b'] } }, schema);
+  t.strictSame(merged, { spec: { tags: ['a', 'b'], other: 1 } });
+  t.doesNotThrow(() => checkObject({ spec: 'text' }, schema));
+  t.end();
+});
+
 void t.test('a field counts as changed if its scalar or list value is replaced by a map', (t) => {
   for (const old of ['text', 0, false, [], [1]]) {
     const { changed } = compareObjects({ c: old }, { c: { x: 1 } }, deducedSchema);

@@ -52,7 +52,8 @@ function make(schema: SchemaProps, isOpen: boolean): TypedSchema {
   if (scalar !== undefined) return { scalar };
   if (schema.type === 'array') return { list: listOf(schema, isOpen) };
   if (schema.type === 'object') return { map: mapOf(schema, schema[embedded] ?? false, isOpen) };
-  return schema[preserve] ? deducedSchema : atomicSchema;
+  if (!schema[preserve]) return atomicSchema;
+  return schema.properties === undefined ? deducedSchema : { ...deducedSchema, map: mapOf(schema, false, isOpen) };
 }
 
 function listOf(schema: SchemaProps, isOpen: boolean): ListSchema {
