@@ -37,11 +37,11 @@ void t.test('deleted values do not reach the old generation', (t) => {
   const count = 300_000;
   map.set(-1, []);
   // allocate enough that the map's table moves to the old generation, like that of an idle connection
-  for (let i = 0; i < count; i++) map.set(-1, new Array<number>(valueBytes / 8));
+  for (let i = 0; i < count; i++) map.set(-1, Array<number>(valueBytes / 8));
   const profiler = new GCProfiler();
   profiler.start();
   for (let i = 0; i < count; i++) {
-    map.set(i, new Array<number>(valueBytes / 8));
+    map.set(i, Array<number>(valueBytes / 8));
     map.delete(i - 16);
   }
   const minor = profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge');
