@@ -145,7 +145,6 @@ export const clusterEntries: readonly string[] = [
   'components/local-component.ts',
   'components/replica.ts',
   'processes/runtime/node-trial.ts',
-  'processes/faults/fault-server.ts',
   'state/pki/certificate.ts',
   'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
@@ -210,5 +209,6 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
     'gateway',
     'client-port',
     'member',
+    'faults',
   ],
 };

@@ -15,7 +15,7 @@ import {
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { addressFile } from '../../cluster/processes/faults/fault-server.ts';
+import { addressFile } from '../../store/etcd/faults/fault-server.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { unlessAborted } from '../../base/abort.ts';
 import { LoopDisk } from './loop-disk.ts';

@@ -11,7 +11,7 @@ import { tlsFrom } from '../etcd/tls-settings.ts';
 import { linkWalDir } from '../etcd/wal-dir.ts';
 import { memberFolderFault, refuse, unusedData } from '../../cluster/files.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
-import { memberPlatformWithFaults } from '../../cluster/processes/faults/fault-server.ts';
+import { memberPlatformWithFaults } from '../../store/etcd/faults/fault-server.ts';
 import { logFormatOf } from '../log-format.ts';
 
 /** Maps the etcd log levels that Kuorum lacks to the nearest Kuorum level. */

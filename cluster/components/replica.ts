@@ -23,7 +23,7 @@ import { LoopMonitor } from './control-loops/loop-monitor.ts';
 import { monitoringSocket } from '../state/layout/monitored-ports.ts';
 import { serveMetrics } from './monitoring/serve-metrics.ts';
 import { followCutOff } from '../processes/faults/cut-off.ts';
-import { memberPlatformWithFaults } from '../processes/faults/fault-server.ts';
+import { memberPlatformWithFaults } from '../../store/etcd/faults/fault-server.ts';
 import { memberFolderFault, refuse } from '../state/folders/refuse-folder.ts';
 import type { Identity } from '../../store/etcd/state-machine/identity.ts';
 import { fenceRefusal } from '../members/recovery-fence.ts';

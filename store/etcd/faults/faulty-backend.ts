@@ -1,4 +1,4 @@
-import type { Backend, WriteOp } from '../../../store/backend/backend.ts';
+import type { Backend, WriteOp } from '../../backend/backend.ts';
 import type { FaultPoint } from './fault-points.ts';
 
 /** True if the operation deletes a revision record (key prefix `r`). Only a compaction does that. */
