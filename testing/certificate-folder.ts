@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createCa, issueCertificate, type Subject } from '../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate, type Subject } from '../base/crypto/certificate.ts';
 
 const days = 2;
 

@@ -145,7 +145,6 @@ export const clusterEntries: readonly string[] = [
   'components/local-component.ts',
   'components/replica.ts',
   'processes/runtime/node-trial.ts',
-  'state/pki/certificate.ts',
   'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
   'state/layout/scheduler-configuration.ts',

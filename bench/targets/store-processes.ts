@@ -8,7 +8,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { onReservedPorts } from '../../cluster/cluster.ts';
 import { layoutOf, parseClusterConfig } from '../../cluster/files.ts';
-import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
 import { componentEnvironment, ownProgram } from '../../cluster/process.ts';
 import { StoreClient, type StoreAccess } from './store-client.ts';
 

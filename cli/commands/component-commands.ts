@@ -155,7 +155,7 @@ async function loadComponents(): Promise<void> {
   await import('../../cluster/components/local-component.ts');
   await import('../../cluster/components/replica.ts');
   await import('../../library/host.ts');
-  await import('../../cluster/state/pki/certificate.ts');
+  await import('../../base/crypto/certificate.ts');
   await import('../components/kubelet.ts');
   await import('../components/apiserver.ts');
   await import('../components/etcd.ts');

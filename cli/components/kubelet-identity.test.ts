@@ -7,7 +7,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { createCa } from '../../cluster/state/pki/certificate.ts';
+import { createCa } from '../../base/crypto/certificate.ts';
 import { CertificateStore } from '../../node/kubelet/certificates/certificate-store.ts';
 import { defaultSettings } from '../../node/kubelet/configuration/fields.ts';
 import { FlagValues } from '../flags/flags.ts';

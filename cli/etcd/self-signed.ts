@@ -19,7 +19,7 @@ export async function selfSigned(
   const paths = { cert: join(dir, names.cert), key: join(dir, names.key) };
   // treat empty files as missing, because a power failure can leave a new file empty
   if (Object.values(paths).every((path) => statSync(path, { throwIfNoEntry: false })?.size)) return paths;
-  const { createCa, issueCertificate } = await import('../../cluster/state/pki/certificate.ts');
+  const { createCa, issueCertificate } = await import('../../base/crypto/certificate.ts');
   const days = years * daysPerYear;
   const ca = await createCa('kuorum self-signed', days);
   const subject = { commonName: 'kuorum', names: [...new Set(hosts)], usages: ['client', 'server'] as const };

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import type { KeyPair } from '../state/pki/certificate.ts';
+import type { KeyPair } from '../../base/crypto/key-pair.ts';
 
 /**
  * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate serves only to
@@ -35,7 +35,7 @@ export function keyOfRemote(socket: TLSSocket): string {
 /** Reads the machine's key from this folder, or creates it there. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
   if (!existsSync(join(folder, 'machine.crt'))) {
-    const { cert, key } = await (await import('../state/pki/certificate.ts')).createCa('kuorum-machine', 36_500);
+    const { cert, key } = await (await import('../../base/crypto/certificate.ts')).createCa('kuorum-machine', 36_500);
     writeWholeSync(join(folder, 'machine.key'), key);
     writeWholeSync(join(folder, 'machine.crt'), cert);
   }

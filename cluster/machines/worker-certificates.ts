@@ -33,7 +33,7 @@ export async function signForWorker(
   }
   const machines = { ...config.machines, machines: [from], own: from.key };
   const leaves = leafCertificatesOf(layoutOf({ ...config, machines }));
-  const { signCertificate } = await import('../state/pki/certificate.ts');
+  const { signCertificate } = await import('../../base/crypto/certificate.ts');
   const ca = readPair(pkiDir, 'ca');
   const sign = ({ name, publicKey }: SigningRequest): Promise<string> => {
     if (!Object.hasOwn(leaves, name)) throw new UserError(`${from.name} has no certificate ${name}`);

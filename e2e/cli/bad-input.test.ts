@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { freePortBlock, kuorum, placeCluster, type Outcome } from '../../testing/local-cluster.ts';
 import { RestClient, type RestRequest } from '../../client/rest-client.ts';

@@ -3,10 +3,10 @@ import { request } from 'node:https';
 import t from 'tap';
 import type { Test } from 'tap';
 import { WebSocket } from 'ws';
-import type { KeyPair } from '../../cluster/state/pki/certificate.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { execute, kubectlBinaries, kuorumProgram } from '../../testing/local-cluster.ts';
 import { startOneNode, type OneNode } from '../testing/one-node.ts';
+import type { KeyPair } from '../../base/crypto/key-pair.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const skip = kubectlBinaries().length === 0 && 'kubectl is not installed';

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
-import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
 import { shellLayer } from '../testing/image-files.ts';
 import { buildImages } from '../testing/image-layout.ts';
 import { joinBy, machinePlayer, machineSessionOf, longTimeoutsYaml } from '../testing/machine-session.ts';

@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadState } from '../../cluster/state/layout/state.ts';
-import { issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { issueCertificate } from '../../base/crypto/certificate.ts';
 import { readPair } from '../../cluster/state/pki/pem-files.ts';
 import { kubeconfigFor } from '../../cluster/state/kubeconfig/kubeconfig-file.ts';
 import { kuorumProgram } from '../../testing/local-cluster.ts';

@@ -1,6 +1,6 @@
 import { link, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createCa } from '../../cluster/state/pki/certificate.ts';
+import { createCa } from '../../base/crypto/certificate.ts';
 import { placeProgram, placeWithLibraries, shellLayer } from '../testing/image-files.ts';
 import { buildImages, type Image } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';

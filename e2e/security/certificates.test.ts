@@ -7,7 +7,7 @@ import type { CertificateSigningRequest } from '../../api/types/certificates-v1.
 import type { ConfigMap, Secret } from '../../api/types/core-v1.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
-import { createCa } from '../../cluster/state/pki/certificate.ts';
+import { createCa } from '../../base/crypto/certificate.ts';
 import {
   certificateSigningRequests as requests,
   clusterRoles,

@@ -16,7 +16,7 @@ import { freePortBlock } from '../../../testing/ports.ts';
 import { dial } from '../../../node/router/dial.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import type { Layout } from '../../state/layout/layout.ts';
-import { createCa } from '../../state/pki/certificate.ts';
+import { createCa } from '../../../base/crypto/certificate.ts';
 import { namesPortOf, serveNamesPort } from './names-port.ts';
 import { passRequest } from './pass-request.ts';
 import { NamedServices } from './serve-names.ts';

@@ -10,7 +10,8 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
 import { type CaName, caNames, checkAuthorities } from './authorities.ts';
 import { certificateIn, parsed, readCertificate, readPair, writePair } from './pem-files.ts';
-import type { KeyPair, Subject, Validity } from './certificate.ts';
+import type { Subject, Validity } from '../../../base/crypto/certificate.ts';
+import type { KeyPair } from '../../../base/crypto/key-pair.ts';
 
 const caDays = 3650;
 
@@ -118,7 +119,7 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
 
 async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
   if (existsSync(join(dir, `${name}.crt`))) return readPair(dir, name);
-  const { createCa } = await import('./certificate.ts');
+  const { createCa } = await import('../../../base/crypto/certificate.ts');
   const pair = await createCa(`${clusterName}-${name}`, caDays);
   await writePair(dir, name, pair, isDurable);
   return pair;
@@ -183,7 +184,7 @@ export async function ensurePki(
   const cas = await Promise.all(caNames.map((name) => ensureCa(dir, name, config.name, isDurable)));
   // key generation and signing run in Node.js' thread pool
   const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
-    const { issueCertificate } = await import('./certificate.ts');
+    const { issueCertificate } = await import('../../../base/crypto/certificate.ts');
     const old = certificateIn(dir, name);
     const days = config.tls.certificateDays;
     const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, days, old && validityOf(old));

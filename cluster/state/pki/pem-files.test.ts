@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { Layout } from '../layout/layout.ts';
-import { createCa } from './certificate.ts';
+import { createCa } from '../../../base/crypto/certificate.ts';
 import { readPair, writePair } from './pem-files.ts';
 import { renewedPair } from './renewed-pair.ts';
 

@@ -2,10 +2,9 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type PairPaths, certificateOf, readPairFiles } from '../../../base/crypto/key-pair.ts';
+import { type PairPaths, certificateOf, readPairFiles, type KeyPair } from '../../../base/crypto/key-pair.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
-import type { KeyPair } from './certificate.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
 function textOf(path: string): string {

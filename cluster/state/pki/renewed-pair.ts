@@ -3,8 +3,8 @@ import type { Log } from '../../../base/log.ts';
 import { tlsFromFiles, type TlsPaths } from '../../../wire/grpc/tls-files.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { CaName } from './authorities.ts';
-import type { KeyPair } from './certificate.ts';
 import { pairPathsIn } from './pem-files.ts';
+import type { KeyPair } from '../../../base/crypto/key-pair.ts';
 
 /** Returns the paths of a certificate, its key and, if `ca` is given, the certificate of that CA. */
 export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPaths {

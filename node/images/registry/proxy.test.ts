@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
 import { digestOf } from '../digest.ts';
 import { ImageStore } from '../image-store.ts';
 import { makeImage } from '../testing/images.ts';

@@ -4,7 +4,7 @@ import { silentLog } from '../../../base/log.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { jumpingClock } from '../../../base/testing/jumping-clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { CertificateStore } from './certificate-store.ts';
 import { RotatingCertificate } from './rotating-certificate.ts';
