@@ -12,7 +12,7 @@ import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
+import { askNameservers, nameserversIn } from '../../node/dns/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
 import { clientOf } from './controllers.ts';
 import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';

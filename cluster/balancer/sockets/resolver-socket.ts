@@ -3,7 +3,7 @@ import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { failureOf } from '../../../node/dns/dns-message.ts';
 import { serveQueries } from '../../../node/dns/dns-server.ts';
 import type { Layout } from '../../state/layout/layout.ts';
-import { askNameservers, nameserversIn } from './ask-nameservers.ts';
+import { askNameservers, nameserversIn } from '../../../node/dns/ask-nameservers.ts';
 
 const connectionsMax = 1000;
 /** The maximum number of concurrent queries across all clients. */

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { PodDNSConfig, PodSpec } from '../../../api/types/core-v1.ts';
-import { dnsConfigOf, parseResolvConf } from './dns-config.ts';
+import { dnsConfigOf } from './dns-config.ts';
+import { parseResolvConf } from '../../../base/net/resolv-conf.ts';
 
 const host = { servers: ['192.0.2.1', '192.0.2.2'], searches: ['corp.example'], options: ['ndots:2', 'rotate'] };
 const cluster = { servers: ['10.96.0.10'], domain: 'cluster.local' };

@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isLoopback } from '../../../base/net/ip-address.ts';
 import type { DnsConfig } from '../../cri/types.ts';
+import { mergedOptions, parseResolvConf, type Resolver } from '../../../base/net/resolv-conf.ts';
 
 export interface ClusterDns {
   readonly servers: readonly string[];
   readonly domain: string;
 }
-type Resolver = Required<DnsConfig>;
 
 const serversMax = 3;
 const searchesMax = 32;
@@ -16,24 +16,6 @@ const searchBytesMax = 2048;
 const domainBytesMax = 253;
 
 const unique = (texts: readonly string[]): string[] => [...new Set(texts)];
-
-/** Returns the options without duplicates. The last one wins: `ndots:5` and `ndots:2` become `ndots:2`. */
-const mergedOptions = (options: readonly string[]): string[] => [
-  ...new Map(options.map((option) => [option.split(':')[0], option])).values(),
-];
-
-/** Parses a resolv.conf. As in the C library, the last `search` line wins. */
-export function parseResolvConf(text: string): Resolver {
-  const resolver: Resolver = { servers: [], searches: [], options: [] };
-  for (const line of text.split('\n')) {
-    const [keyword, ...values] = line.trim().split(/\s+/);
-    if (keyword === 'nameserver' && values[0] !== undefined) resolver.servers.push(values[0]);
-    else if (keyword === 'search') {
-      resolver.searches = values.filter((domain) => domain !== '.').map((domain) => domain.replace(/\.$/, ''));
-    } else if (keyword === 'options') resolver.options = mergedOptions([...resolver.options, ...values]);
-  }
-  return resolver;
-}
 
 const hostFile = '/etc/resolv.conf';
 /** The file with systemd-resolved's upstream nameservers. Pods cannot reach the daemon, which listens on loopback. */

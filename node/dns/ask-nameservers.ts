@@ -2,11 +2,11 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
 import { connect, isIPv6 } from 'node:net';
-import { systemClock } from '../../../base/clock.ts';
-import { stampOf } from '../../../base/files/file-stamp.ts';
-import { limitTime } from '../../../base/time/timeout.ts';
-import { failureOf, framed, idOf, isTruncated, messageReader, withId } from '../../../node/dns/dns-message.ts';
-import { parseResolvConf } from '../../../node/kubelet/containers/dns-config.ts';
+import { systemClock } from '../../base/clock.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
+import { limitTime } from '../../base/time/timeout.ts';
+import { failureOf, framed, idOf, isTruncated, messageReader, withId } from './dns-message.ts';
+import { parseResolvConf } from '../../base/net/resolv-conf.ts';
 
 const timeoutMs = 2500;
 const rounds = 2;
