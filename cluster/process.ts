@@ -10,7 +10,6 @@ export {
   componentOptionsVariable,
 } from './components/component-options.ts';
 export { newIdentity } from './components/control-loops/new-identity.ts';
-export { ownProgram } from './state/layout/own-program.ts';
 export { readableErrorText, machineErrorText } from './processes/lifecycle/machine-error.ts';
 export { type Part, exitOnUncaughtError, runUntilSignal } from './processes/lifecycle/process-life.ts';
 export { componentEnvironment } from './processes/component-environment.ts';

@@ -1,9 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { UserError } from '../base/user-error.ts';
-import { componentEnvironment, exitMessage, ownProgram } from '../cluster/process.ts';
+import { componentEnvironment, exitMessage } from '../cluster/process.ts';
 import type { Answer, HostCalls, Request, Warning } from './messages.ts';
 import { warn } from './testkit/check-options.ts';
+import { ownProgram } from '../base/system/own-program.ts';
 
 interface Waiting {
   readonly resolve: (value: unknown) => void;

@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { flagOf } from '../base/text/flag-of.ts';
-import { ownProgram } from '../cluster/process.ts';
 import type { ShakeOptions, ShakeResult } from './shake-types.ts';
 import { checkOptions } from './testkit/check-options.ts';
+import { ownProgram } from '../base/system/own-program.ts';
 
 const flagNames = [
   'steps',

@@ -148,7 +148,6 @@ export const clusterEntries: readonly string[] = [
   'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
   'state/layout/scheduler-configuration.ts',
-  'balancer/sockets/pull-socket.ts',
   'balancer/sockets/cluster-socket.ts',
 ];
 

@@ -9,8 +9,9 @@ import { UserError } from '../../base/user-error.ts';
 import { onReservedPorts } from '../../cluster/cluster.ts';
 import { layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
-import { componentEnvironment, ownProgram } from '../../cluster/process.ts';
+import { componentEnvironment } from '../../cluster/process.ts';
 import { StoreClient, type StoreAccess } from './store-client.ts';
+import { ownProgram } from '../../base/system/own-program.ts';
 
 export type Peer = 'kuorum' | 'etcd';
 

@@ -1,10 +1,10 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { ownProgram } from '../../cluster/process.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 import type { TestbedAnswer, TestbedRequest } from './testbed/serve-testbed.ts';
 import type { ExperimentOptions } from './testbed/experiment.ts';
 import type { Run } from './run.ts';
+import { ownProgram } from '../../base/system/own-program.ts';
 
 const errorCharactersMax = 2000;
 

@@ -14,7 +14,7 @@ import { connectUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { InitProcess, begin, serve } from '../../node/namespaces/init-process.ts';
 import { launchers } from '../../node/namespaces/launchers.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { servePulls } from '../../cluster/balancer/sockets/pull-socket.ts';
+import { servePulls } from '../../node/images/pull-socket.ts';
 import { runUntilSignal } from '../../cluster/process.ts';
 
 /** The sockets that connect a container runtime, which runs in its own Linux namespaces, to the host's network. */

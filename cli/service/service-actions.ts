@@ -7,8 +7,8 @@ import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { hasLostProject, loadState } from '../../cluster/files.ts';
-import { ownProgram } from '../../cluster/process.ts';
 import { conditionOf, conditionPathIn, unitMark, unitText } from './unit-text.ts';
+import { ownProgram } from '../../base/system/own-program.ts';
 
 export interface ServiceOptions {
   readonly system?: boolean;

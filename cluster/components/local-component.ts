@@ -76,7 +76,7 @@ async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
   const { serveCluster } = await import('../balancer/sockets/cluster-socket.ts');
   const { serveOutward } = await import('../balancer/sockets/outward-socket.ts');
   const { serveResolver } = await import('../balancer/sockets/resolver-socket.ts');
-  const { servePulls } = await import('../balancer/sockets/pull-socket.ts');
+  const { servePulls } = await import('../../node/images/pull-socket.ts');
   const { servePorts } = await import('../balancer/sockets/port-socket.ts');
   const { portReservation, serviceDialer } = await import('../balancer/sockets/dial-service.ts');
   const parts: Part[] = [];

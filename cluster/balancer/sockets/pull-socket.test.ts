@@ -7,7 +7,7 @@ import { digestOf } from '../../../node/images/digest.ts';
 import { ImageStore } from '../../../node/images/image-store.ts';
 import { makeImage } from '../../../node/images/testing/images.ts';
 import { startRegistry } from '../../../node/images/testing/registry.ts';
-import { servePulls } from './pull-socket.ts';
+import { servePulls } from '../../../node/images/pull-socket.ts';
 
 void t.test('an image store pulls images through the balancer, and receives pull errors', async (t) => {
   const root = t.testdir();

@@ -1,8 +1,7 @@
 import { createServer, type Socket } from 'node:net';
-import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
-import { spawn } from '../../../base/system/spawn.ts';
-import type { Layout } from '../../state/layout/layout.ts';
-import { ownProgram } from '../../state/layout/own-program.ts';
+import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
+import { spawn } from '../../base/system/spawn.ts';
+import { ownProgram } from '../../base/system/own-program.ts';
 
 /** The maximum number of concurrent pulls. Others wait for their turn. */
 const pullsMax = 4;
@@ -11,7 +10,7 @@ const pullsMax = 4;
  * Pulls images for nodes that have their own network namespace. A pull runs as the current user, with this machine's
  * network, proxies, certificates and registry logins, and in its own process, so that it does not delay the balancer.
  */
-export async function servePulls({ runDir }: Pick<Layout, 'runDir'>): Promise<{ stop(): Promise<void> }> {
+export async function servePulls({ runDir }: { runDir: string }): Promise<{ stop(): Promise<void> }> {
   const waiting: Socket[] = [];
   let running = 0;
   const startNext = (): void => {
