@@ -218,7 +218,7 @@ async function recordingBundler() {
   return { build: record, inputs };
 }
 
-const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/processes/runtime/node-trial.ts'];
+const nodeCommands = ['../../cluster/components/local-component.ts', '../doctor/node-trial.ts'];
 
 /** Builds all files for dist/ in memory, except V8's code caches and kuorum.stamp.json. */
 async function bundleAll(wanted) {

@@ -144,7 +144,6 @@ export const clusterEntries: readonly string[] = [
   'machines/machines.ts',
   'components/local-component.ts',
   'components/replica.ts',
-  'processes/runtime/node-trial.ts',
   'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
   'state/layout/scheduler-configuration.ts',

@@ -195,7 +195,7 @@ export function registerComponentCommands(program: Command): void {
     .command('try-node <families...>', { hidden: true })
     .description('report which features work inside this temporary test node')
     .action(async (families: IpFamily[]) => {
-      const { runNodeTrial } = await import('../../cluster/processes/runtime/node-trial.ts');
+      const { runNodeTrial } = await import('../doctor/node-trial.ts');
       print(JSON.stringify(await runNodeTrial(families)));
     });
   program

@@ -5,6 +5,26 @@ import { sleep } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
 
+export interface RefusedRules {
+  readonly program: 'nft' | 'iptables';
+  readonly reason: string;
+}
+
+/** This machine's support for containers, as `up` and `doctor` test it in a temporary node (the trial node). */
+export interface TrialReport {
+  /** why the layers of an image cannot be mounted */
+  readonly layersError?: string | undefined;
+  /** why a container cannot be started */
+  readonly containerError?: string | undefined;
+  /** the runtime that ran a container, such as `crun 1.21` */
+  readonly runtime?: string;
+  readonly refusedRules: readonly RefusedRules[];
+  /** the resources (`cpu`, `memory`) whose limits are not enforced */
+  readonly unlimited: readonly string[];
+  /** true if containers can run as users other than root */
+  readonly hasUsers: boolean;
+}
+
 /** This variable tells commands that they run in a throwaway node, which they may damage. */
 export const trialVariable = 'KUORUM_TRIAL';
 const secondsMax = 120;

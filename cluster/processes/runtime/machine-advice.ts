@@ -7,7 +7,7 @@ import type { Finding } from '../../../base/system/finding.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { checkProcessLimit } from '../../../base/system/limit-checks.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
-import type { TrialReport } from './node-trial.ts';
+import type { TrialReport } from '../../../node/namespaces/try-in-node.ts';
 
 export interface MissingFeature {
   /** the feature that is missing, and the reason */

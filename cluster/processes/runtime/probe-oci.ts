@@ -3,11 +3,10 @@ import { startTimer } from '../../../base/clock.ts';
 import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { messageOf } from '../../../base/user-error.ts';
-import { tryInNode } from '../../../node/namespaces/try-in-node.ts';
+import { tryInNode, type TrialReport } from '../../../node/namespaces/try-in-node.ts';
 import { ownProgram, programFolders } from '../../../base/system/own-program.ts';
 import * as advice from './machine-advice.ts';
 import type { MissingFeature } from './machine-advice.ts';
-import type { TrialReport } from './node-trial.ts';
 
 export type OciProbe =
   /** why this machine cannot run containers with runc or crun, and how to change that */

@@ -1,37 +1,17 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { IpFamily } from '../../../base/net/ip-block.ts';
-import { silentLog } from '../../../base/log.ts';
-import { UserError, messageOf } from '../../../base/user-error.ts';
-import { trialVariable } from '../../../node/namespaces/try-in-node.ts';
-import { IptablesServices } from '../../../node/proxy/iptables/iptables-services.ts';
-import { KernelServices, type ServiceBackend } from '../../../node/proxy/kernel-services.ts';
-import { hasIptables, hasNft, runNft } from '../../../node/proxy/nftables/nft.ts';
-import { isInitialUserNamespace, ownIds } from '../../../node/runtime/id-ranges.ts';
-import { Cgroups } from '../../../node/runtime/oci/cgroups.ts';
-import { findOciRuntime } from '../../../node/runtime/oci/find-oci-runtime.ts';
-import { makeRoot } from '../../../node/runtime/oci/root-file-system.ts';
-
-export interface RefusedRules {
-  readonly program: 'nft' | 'iptables';
-  readonly reason: string;
-}
-
-/** This machine's support for containers, as `up` and `doctor` test it in a temporary node (the trial node). */
-export interface TrialReport {
-  /** why the layers of an image cannot be mounted */
-  readonly layersError?: string | undefined;
-  /** why a container cannot be started */
-  readonly containerError?: string | undefined;
-  /** the runtime that ran a container, such as `crun 1.21` */
-  readonly runtime?: string;
-  readonly refusedRules: readonly RefusedRules[];
-  /** the resources (`cpu`, `memory`) whose limits are not enforced */
-  readonly unlimited: readonly string[];
-  /** true if containers can run as users other than root */
-  readonly hasUsers: boolean;
-}
+import type { IpFamily } from '../../base/net/ip-block.ts';
+import { silentLog } from '../../base/log.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { trialVariable, type RefusedRules, type TrialReport } from '../../node/namespaces/try-in-node.ts';
+import { IptablesServices } from '../../node/proxy/iptables/iptables-services.ts';
+import { KernelServices, type ServiceBackend } from '../../node/proxy/kernel-services.ts';
+import { hasIptables, hasNft, runNft } from '../../node/proxy/nftables/nft.ts';
+import { isInitialUserNamespace, ownIds } from '../../node/runtime/id-ranges.ts';
+import { Cgroups } from '../../node/runtime/oci/cgroups.ts';
+import { findOciRuntime } from '../../node/runtime/oci/find-oci-runtime.ts';
+import { makeRoot } from '../../node/runtime/oci/root-file-system.ts';
 
 const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.then(() => undefined, messageOf);
 
