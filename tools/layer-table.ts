@@ -146,7 +146,6 @@ export const clusterEntries: readonly string[] = [
   'components/replica.ts',
   'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
-  'state/layout/scheduler-configuration.ts',
   'balancer/sockets/cluster-socket.ts',
 ];
 

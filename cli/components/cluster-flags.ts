@@ -7,7 +7,6 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
-import { readSchedulerFile } from '../../cluster/state/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
 import { readApiserverFlags, type ApiserverSettings } from '../apiserver/read-flags.ts';
@@ -15,6 +14,7 @@ import { serverSettings } from '../apiserver/server-settings.ts';
 import { controllerManagerFlags, schedulerFlags } from './component-flags.ts';
 import type { Notice } from '../flags/foreign-flag.ts';
 import { addFlags, type Flag, type FlagValues } from '../flags/flags.ts';
+import { readSchedulerFile } from '../../controllers/scheduler/configuration/scheduler-file.ts';
 
 /**
  * Reads the flags that cluster.yaml or `startCluster()` pass to a cluster's components.

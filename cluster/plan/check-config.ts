@@ -12,7 +12,6 @@ import { blocksOf, nodeBits, nodeProcessesMax } from '../state/config/network-ra
 import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPortsFree, listenError } from '../processes/ports.ts';
-import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
 import { checkSameCluster } from '../state/layout/state.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { checkMachinePaths } from '../processes/real-nodes.ts';
@@ -20,6 +19,7 @@ import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
 import { editedFiles } from './edited-files.ts';
+import { readSchedulerFile } from '../../controllers/scheduler/configuration/scheduler-file.ts';
 
 function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
   const ignored = readKubeletConfiguration(config)?.ignored;

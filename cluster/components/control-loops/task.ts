@@ -1,6 +1,6 @@
 import type { ControllerSettings } from '../../../controllers/manager/controller-context.ts';
-import type { SchedulerFile } from '../../state/layout/scheduler-configuration.ts';
 import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
+import type { SchedulerFile } from '../../../controllers/scheduler/configuration/scheduler-file.ts';
 
 /** The options of a control loop's thread. The thread uses only the Kubernetes API, with its own credentials. */
 export interface ControlLoopTask {
