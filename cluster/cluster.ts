@@ -30,6 +30,7 @@ export { refuseRemovedReplica, replicaRoles, votersOf } from './members/replica-
 export { keepCopy } from './members/set-aside.ts';
 export { StoreAdmin, hexId, memberOf } from './members/store-admin.ts';
 export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';
+export { storeFlagsOf } from './state/layout/store-flags.ts';
 export { adminClient } from './state/pki/admin-client.ts';
 export { caNames, checkAuthorities } from './state/pki/authorities.ts';
 export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';

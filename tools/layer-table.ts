@@ -145,7 +145,6 @@ export const clusterEntries: readonly string[] = [
   'components/local-component.ts',
   'components/replica.ts',
   'state/layout/component-names.ts',
-  'state/layout/store-flags.ts',
   'balancer/sockets/cluster-socket.ts',
 ];
 

@@ -14,6 +14,7 @@ import {
   runningComponents,
   wantedFor,
   withClusterFolder,
+  storeFlagsOf,
 } from '../../cluster/cluster.ts';
 import {
   checkBackupFile,
@@ -30,7 +31,6 @@ import {
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
-import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
 import { reportEtcdLog, withUserErrors } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {

@@ -11,8 +11,8 @@ import { colors as pc } from '../colors.ts';
 import { everStarted, lostReplicas, fenceRefusal, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { foreignData } from '../../cluster/state/layout/store-flags.ts';
 import { withUserErrors } from './snapshot-actions.ts';
+import { foreignData } from './foreign-data.ts';
 
 interface Target {
   readonly name: string;

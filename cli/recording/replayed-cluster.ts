@@ -6,10 +6,16 @@ import { UserError } from '../../base/user-error.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { customResourceDefinitions } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { adminClient, checkPortsFree, ensurePki, onReservedPorts, withChoices } from '../../cluster/cluster.ts';
+import {
+  adminClient,
+  checkPortsFree,
+  ensurePki,
+  onReservedPorts,
+  withChoices,
+  storeFlagsOf,
+} from '../../cluster/cluster.ts';
 import { parseClusterConfig, saveState, type Layout } from '../../cluster/files.ts';
 import { runWholeCluster } from '../../cluster/host.ts';
-import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';

@@ -29,9 +29,9 @@ import {
 } from '../../cluster/cluster.ts';
 import { suggestFolder, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { foreignData } from '../../cluster/state/layout/store-flags.ts';
 import { askMachines, chooseSurvivor, highestTermOf, planRecovery } from '../../cluster/machines/machines.ts';
 import type { Finding, ObservedForRecovery } from '../../cluster/machines/machines.ts';
+import { foreignData } from '../backup/foreign-data.ts';
 
 const unchanged = 'Nothing was changed';
 

@@ -5,10 +5,11 @@ import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
-import { foundersOfData, storeFlagsOf } from '../state/layout/store-flags.ts';
+import { storeFlagsOf } from '../state/layout/store-flags.ts';
 import { fenceRefusal, saveFence } from '../members/recovery-fence.ts';
 import { foundersOfLeftData } from './left-data.ts';
 import { performSteps, withRun } from './run.ts';
+import { foundersOfData } from './founders-of-data.ts';
 
 const defaults = parseClusterConfig('', 'c');
 

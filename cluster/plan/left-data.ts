@@ -54,7 +54,7 @@ export async function foundersOfLeftData(config: ClusterConfig): Promise<number 
       `repeat the earlier settings, with --replicas ${count} --port ${port}. For an empty cluster, move the folder away`,
     );
   if (data === undefined) return count;
-  const { foundersOfData } = await import('../state/layout/store-flags.ts');
+  const { foundersOfData } = await import('./founders-of-data.ts');
   const founders = foundersOfData(layout, data);
   if (founders === undefined) throw misfit(`add the earlier --name, which ${layout.kubeconfig} shows`);
   return founders;

@@ -1,7 +1,4 @@
-import { type KnownMembers, checkOwner, isOfCluster, knownIdsOf } from '../../../store/etcd/peers/member-identity.ts';
-import type { Identity } from '../../../store/etcd/state-machine/identity.ts';
-import { type BootstrapOptions, bootstrapOf } from '../../../store/etcd/options/member-options.ts';
-import { messageOf } from '../../../base/user-error.ts';
+import type { BootstrapOptions } from '../../../store/etcd/options/member-options.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
 import { initialReplicaCountOf } from './state.ts';
 
@@ -23,30 +20,4 @@ export function storeFlagsOf(
     initialAdvertisePeerUrls: [peerUrl],
     initialClusterToken: layout.config.name,
   };
-}
-
-/** Returns the number of founders with which the data belongs to this cluster; undefined if there is none. */
-export function foundersOfData(layout: Layout, data: KnownMembers & { identity: Identity }): number | undefined {
-  const places = everyPlace(layout);
-  const fits = (founders: number): boolean =>
-    isOfCluster(data.identity, knownIdsOf(data), bootstrapOf(storeFlagsOf(layout, places[0]!, founders)));
-  return places.map((_, i) => i + 1).findLast(fits);
-}
-
-/** Returns why the replica's store member would refuse to start with this data; undefined if it would start. */
-export function foreignData(
-  layout: Layout,
-  replica: ReplicaPlace,
-  { identity, state }: { identity: Identity; state: KnownMembers },
-): string | undefined {
-  const flags = storeFlagsOf(layout, replica);
-  if (!isOfCluster(identity, knownIdsOf(state), bootstrapOf(flags))) {
-    return `it holds data of cluster ${identity.clusterId}, which is not this one`;
-  }
-  try {
-    checkOwner({ ...flags, dataDir: replica.dir }, identity, state.members);
-    return undefined;
-  } catch (error) {
-    return messageOf(error);
-  }
 }
