@@ -2,3 +2,4 @@
 export { namesPortOf } from './balancer/names/names-port.ts';
 export { serviceUrls } from './balancer/services/service-urls.ts';
 export { unavailableReasonOf } from './balancer/services/silence.ts';
+export { nodesOf } from './balancer/sockets/cluster-routes.ts';

@@ -129,9 +129,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 
 /**
- * The only files of cluster/ that cli/, library/ and chaos/ may import.
- * The four entry points come first.
- * Few commands need the other files, and exporting those from an entry point would slow every command's startup.
+ * The only files of cluster/ that cli/, library/ and chaos/ may import. Importing one loads all that it exports,
+ * so code that few commands need has its own entry.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',
@@ -139,13 +138,8 @@ export const clusterEntries: readonly string[] = [
   'process.ts',
   'host.ts',
   'services.ts',
-  'processes/processes.ts',
-  'processes/own-components.ts',
   'machines/machines.ts',
   'components/local-component.ts',
-  'components/replica.ts',
-  'state/layout/component-names.ts',
-  'balancer/sockets/cluster-socket.ts',
 ];
 
 /** Folders of pure logic, which must not import `node:*` modules. */

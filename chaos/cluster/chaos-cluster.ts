@@ -13,10 +13,9 @@ import {
   refuseRemovedReplica,
 } from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
-import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore } from '../../cluster/files.ts';
+import { componentsOf, layoutOf, parseClusterConfig, requireOwnStore, plainName } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { addressFile } from '../../store/etcd/faults/fault-server.ts';
-import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { unlessAborted } from '../../base/abort.ts';
 import { LoopDisk } from './loop-disk.ts';
 import { NodeShell } from './node-shell.ts';

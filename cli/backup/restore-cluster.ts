@@ -27,10 +27,10 @@ import {
   saveState,
   updateState,
   refuseOnMachines,
+  plainName,
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
-import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { reportEtcdLog, withUserErrors } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {

@@ -1,6 +1,5 @@
-import { type RunState, runningComponents } from '../../cluster/processes/processes.ts';
-import { pausedText } from '../../cluster/state/layout/component-names.ts';
-import type { Layout } from '../../cluster/files.ts';
+import { type Layout, pausedText } from '../../cluster/files.ts';
+import { type RunState, runningComponents } from '../../cluster/cluster.ts';
 
 /** Returns a message with advice if the balancer is down. Undefined if it runs, or if the whole cluster is stopped. */
 export function balancerOutage(layout: Layout, state: RunState): string | undefined {

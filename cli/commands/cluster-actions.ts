@@ -38,9 +38,10 @@ import {
   loadStateOrDefaults,
   isRootOnUsersCluster,
   refuseRoot,
+  pausedText,
+  plainName,
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
 import { checkCertificates } from '../doctor/certificate-check.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { plainName } from '../../cluster/state/layout/component-names.ts';
+import { plainName } from '../../cluster/files.ts';
 
 /** Each script asks `kuorum __complete WORDS…` for the words that can follow, and offers files if there are none. */
 export const completionScripts: Readonly<Record<string, string>> = {

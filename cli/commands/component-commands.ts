@@ -153,7 +153,6 @@ function registerSelfParsing(program: Command, { name, hidden, text, help, versi
 /** Loads the modules of all components. The build calls this once, to cache their compiled code. */
 async function loadComponents(): Promise<void> {
   await import('../../cluster/components/local-component.ts');
-  await import('../../cluster/components/replica.ts');
   await import('../../library/host.ts');
   await import('../../base/crypto/certificate.ts');
   await import('../components/kubelet.ts');

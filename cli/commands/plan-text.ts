@@ -1,9 +1,8 @@
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { stepText, type Plan } from '../../cluster/cluster.ts';
-import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
+import { type ClusterConfig, ownMachine, plainName } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { printDryRun } from '../print-dry-run.ts';
 
 export function sizeText({ replicas, nodes, machines }: ClusterConfig): string {

@@ -1,11 +1,11 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { print } from '../../base/print.ts';
-import { dataDirOf, type ClusterPlace } from '../../cluster/state/project/find-folder.ts';
 import { withCluster } from '../choice/data-dir.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { RunOptions } from './run.ts';
+import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 
 /** Returns the folder with the programs that envtest expects: kube-apiserver, etcd and kubectl. */
 const assetsFolder = (): string => resolve(dirname(process.argv[1] ?? ''), '..', 'bin', 'envtest');

@@ -5,11 +5,15 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { endpointSlices, ingresses, services } from '../../client/resources.ts';
 import { keyOf, type KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { hasWholeKubeconfig, missingMajority, writeKubeconfig, refuseSingleProcess } from '../../cluster/cluster.ts';
-import { stateOf } from '../../cluster/processes/processes.ts';
-import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
+import {
+  hasWholeKubeconfig,
+  missingMajority,
+  writeKubeconfig,
+  refuseSingleProcess,
+  stateOf,
+} from '../../cluster/cluster.ts';
+import { namesPortOf, serviceUrls, unavailableReasonOf, nodesOf } from '../../cluster/services.ts';
 import { loadState, refuseRoot, type Layout } from '../../cluster/files.ts';
-import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
 import { closest } from '../../base/text/suggest.ts';
 import { balancerOutage } from './balancer-outage.ts';
 

@@ -6,9 +6,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { readableLine } from '../../base/readable-log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { colors } from '../colors.ts';
-import { requireLocalComponent } from '../../cluster/cluster.ts';
-import { ownComponents } from '../../cluster/processes/own-components.ts';
-import { logFileOf } from '../../cluster/processes/processes.ts';
+import { requireLocalComponent, logFileOf, ownComponents } from '../../cluster/cluster.ts';
 import { loadState } from '../../cluster/files.ts';
 import { sinceSecondsOf, textFilter, type LineFilter } from './line-filter.ts';
 

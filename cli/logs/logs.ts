@@ -1,10 +1,9 @@
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError } from '../../base/user-error.ts';
-import { ownComponents } from '../../cluster/processes/own-components.ts';
-import { dataDirOf, loadState } from '../../cluster/files.ts';
-import { releasedName } from '../../cluster/state/layout/component-names.ts';
+import { dataDirOf, loadState, releasedName } from '../../cluster/files.ts';
 import { componentLog } from './component-log.ts';
 import { printPodLogs, type PodLogsFlags } from './pod-logs.ts';
+import { ownComponents } from '../../cluster/cluster.ts';
 
 const componentName = /^((replica|node)-\d+|front|boundary)$/;
 const podFlags = [

@@ -4,8 +4,8 @@ import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
-import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { pullLine } from './image-text.ts';
+import { plainName } from '../../cluster/files.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
 const orDash = (value: string | number | null): string => (value === null || value === '' ? '-' : String(value));

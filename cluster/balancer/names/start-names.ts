@@ -3,9 +3,9 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { renewedPair } from '../../state/pki/renewed-pair.ts';
 import { latestLayout } from '../../state/layout/state.ts';
-import { nodesOf } from '../sockets/cluster-socket.ts';
 import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
+import { nodesOf } from '../sockets/cluster-routes.ts';
 
 /**
  * Starts the server that routes requests to Services by host name. It connects directly to the API servers that exist

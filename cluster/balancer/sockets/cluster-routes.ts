@@ -1,5 +1,7 @@
 import { BlockList, isIPv6 } from 'node:net';
 import { familyItems } from '../../../base/net/ip-block.ts';
+import { runtimeOf } from '../../processes/runtime/choose-runtime.ts';
+import type { Layout } from '../../state/layout/layout.ts';
 
 /**
  * A `real` node runs containers in its own network namespace. An `external` one uses a container runtime of this
@@ -14,6 +16,14 @@ export interface ClusterNode {
   /** one CIDR for each IP family, separated by a comma */
   readonly podCidr: string;
   readonly kind: NodeKind;
+}
+
+export function nodesOf(layout: Layout): ClusterNode[] {
+  return layout.nodes.map((node) => {
+    const endpoint = runtimeOf(node)?.endpoint ?? 'embedded';
+    const kind = endpoint === 'oci' ? 'real' : endpoint === 'embedded' ? 'simulated' : 'external';
+    return { ...node, kind };
+  });
 }
 
 /** Each field holds one CIDR, or an IPv4 and an IPv6 CIDR separated by a comma. */

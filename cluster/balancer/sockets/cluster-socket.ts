@@ -8,17 +8,8 @@ import { dial, DialError, dialThrough } from '../../../node/router/dial.ts';
 import type { Target } from '../../../base/net/connect-target.ts';
 import { type Layout, nodesElsewhere } from '../../state/layout/layout.ts';
 import { latestLayout } from '../../state/layout/state.ts';
-import { runtimeOf } from '../../processes/runtime/choose-runtime.ts';
 import { FirstConnection, type NodeRoute } from './first-connection.ts';
-import { routeTo, type ClusterNode } from './cluster-routes.ts';
-
-export function nodesOf(layout: Layout): ClusterNode[] {
-  return layout.nodes.map((node) => {
-    const endpoint = runtimeOf(node)?.endpoint ?? 'embedded';
-    const kind = endpoint === 'oci' ? 'real' : endpoint === 'embedded' ? 'simulated' : 'external';
-    return { ...node, kind };
-  });
-}
+import { routeTo, nodesOf } from './cluster-routes.ts';
 
 async function addressesOf(host: string): Promise<LookupAddress[]> {
   const family = isIP(host);

@@ -5,8 +5,7 @@ import { addressFor, type HostPort } from '../../../node/ports/plan-host-ports.t
 import { type Layout, allReplicas } from '../../state/layout/layout.ts';
 import { stateOf } from '../../processes/processes.ts';
 import { latestLayout } from '../../state/layout/state.ts';
-import { nodesOf } from './cluster-socket.ts';
-import type { ClusterNode } from './cluster-routes.ts';
+import { type ClusterNode, nodesOf } from './cluster-routes.ts';
 import { FirstConnection, type NodeRoute } from './first-connection.ts';
 
 /** The maximum number of nodes to try. */
