@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isLoopback } from '../../../base/net/ip-address.ts';
-import type { DnsConfig } from '../../cri/types.ts';
 import { mergedOptions, parseResolvConf, type Resolver } from '../../../base/net/resolv-conf.ts';
 
 export interface ClusterDns {
