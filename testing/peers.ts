@@ -1,8 +1,8 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** The folder in which `npm run peers` installs the upstream programs ("peers") that Debian does not package. */
-const peersFolder = process.env['KUORUM_PEERS'] ?? '/opt/kuorum-peers/bin';
+/** The folder in which `npm run peers` installs the upstream programs that Debian does not package. */
+const installFolder = process.env['KUORUM_PEERS'] ?? '/opt/kuorum-peers/bin';
 
 function isProgram(path: string): boolean {
   try {
@@ -19,7 +19,7 @@ function isProgram(path: string): boolean {
  * minor version. Undefined if the program is missing (see `skipUnlessInstalled`).
  */
 export function findPeer(name: string): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''), peersFolder];
+  const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''), installFolder];
   return folders.map((folder) => join(folder, name)).find(isProgram);
 }
 

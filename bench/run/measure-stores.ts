@@ -1,6 +1,6 @@
 import { rateFor } from '../load/measure.ts';
 import { sideName, type Side } from '../report/bench-result.ts';
-import { StoreProcesses, type Peer } from '../targets/store-processes.ts';
+import { StoreProcesses, type StoreKind } from '../targets/store-processes.ts';
 import { targetOf } from '../targets/store-target.ts';
 import { failLeader } from '../workloads/kill-leader.ts';
 import type { StoreWorkload } from '../workloads/store-workloads.ts';
@@ -42,11 +42,11 @@ export async function measureOwnStores(
   workloads: readonly StoreWorkload[],
 ): Promise<void> {
   const { signal, progress } = run.settings;
-  const peers: Peer[] = etcd === undefined ? ['kuorum'] : ['kuorum', 'etcd'];
-  const sides = sizes.flatMap((replicas) => peers.map((target): Side => ({ api: 'etcd', target, replicas, hasTls })));
+  const kinds: StoreKind[] = etcd === undefined ? ['kuorum'] : ['kuorum', 'etcd'];
+  const sides = sizes.flatMap((replicas) => kinds.map((target): Side => ({ api: 'etcd', target, replicas, hasTls })));
   const withStarted = async (side: Side, use: (group: StoreProcesses) => Promise<void>): Promise<void> => {
     progress(`starting a temporary store: ${sideName(side)}${hasTls ? ', mutual TLS' : ''}`);
-    const group = await StoreProcesses.start(side.target as Peer, side.replicas!, { etcd, hasTls, signal });
+    const group = await StoreProcesses.start(side.target as StoreKind, side.replicas!, { etcd, hasTls, signal });
     try {
       await use(group);
     } finally {

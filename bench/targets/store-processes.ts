@@ -13,7 +13,7 @@ import { componentEnvironment } from '../../cluster/process.ts';
 import { StoreClient, type StoreAccess } from './store-client.ts';
 import { ownProgram } from '../../base/system/own-program.ts';
 
-export type Peer = 'kuorum' | 'etcd';
+export type StoreKind = 'kuorum' | 'etcd';
 
 export interface StoreMember {
   readonly name: string;
@@ -55,20 +55,20 @@ const isRunning = ({ process }: StoreMember): boolean => process.exitCode === nu
 
 /** The members of one store cluster, each in its own process, with default settings and a temporary folder. */
 export class StoreProcesses {
-  readonly peer: Peer;
+  readonly kind: StoreKind;
   readonly folder = mkdtempSync(join(tmpdir(), 'kuorum-bench-'));
   readonly members: StoreMember[] = [];
   access: StoreAccess = {};
   readonly #flags = new Map<string, string[]>();
   readonly #options: StoreOptions;
 
-  private constructor(peer: Peer, options: StoreOptions) {
-    this.peer = peer;
+  private constructor(kind: StoreKind, options: StoreOptions) {
+    this.kind = kind;
     this.#options = options;
   }
 
-  static async start(peer: Peer, size: number, options: StoreOptions = {}): Promise<StoreProcesses> {
-    const group = new StoreProcesses(peer, options);
+  static async start(kind: StoreKind, size: number, options: StoreOptions = {}): Promise<StoreProcesses> {
+    const group = new StoreProcesses(kind, options);
     try {
       await group.#start(size);
       await group.healthy();
@@ -106,7 +106,7 @@ export class StoreProcesses {
 
   #spawn(name: string, logFile: string): ChildProcess {
     const flags = this.#flags.get(name) ?? [];
-    if (this.peer === 'etcd') return this.spawn(this.#options.etcd ?? 'etcd', flags, logFile);
+    if (this.kind === 'etcd') return this.spawn(this.#options.etcd ?? 'etcd', flags, logFile);
     const own = ownProgram();
     return this.spawn(process.execPath, [...own.flags, own.file, 'etcd', ...flags], logFile);
   }
@@ -159,7 +159,7 @@ export class StoreProcesses {
       const ended = this.members.find((member) => !isRunning(member));
       if (ended !== undefined) {
         const lines = readFileSync(ended.logFile, 'utf8').trimEnd().split('\n').slice(-linesShown);
-        throw new UserError(`${ended.name} of ${this.peer} has exited. Its last log lines:\n${lines.join('\n')}`);
+        throw new UserError(`${ended.name} of ${this.kind} has exited. Its last log lines:\n${lines.join('\n')}`);
       }
       const leader = await this.leader();
       if (leader === undefined) continue;
@@ -167,7 +167,7 @@ export class StoreProcesses {
       const applied = answers.map((answer) => answer?.raftAppliedIndex ?? 0);
       if (Math.max(...applied) - Math.min(...applied) < 100) return leader;
     }
-    throw new UserError(`the members of ${this.peer} have no common leader after ${timeoutMs / 1000} s`);
+    throw new UserError(`the members of ${this.kind} have no common leader after ${timeoutMs / 1000} s`);
   }
 
   /** Returns the JSON lines that a member has logged since `sinceMs`, a wall-clock time. */

@@ -22,7 +22,7 @@ export const newSecret = (): string => randomBytes(32).toString('base64url');
 
 const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));
 
-/** Returns the hash of the public key that the peer has proven it owns, or '' without a readable certificate. */
+/** Returns the hash of the public key that the other side has proven it owns, or '' without a readable certificate. */
 export function keyOfRemote(socket: TLSSocket): string {
   try {
     const certificate = socket.getPeerX509Certificate();

@@ -13,8 +13,8 @@ import { type Machines, haltOf, ownMachine, tableFileOf, withOnlyOwnReplicas } f
 import { writeAddressFile } from './addresses.ts';
 import { ensureIdentity, newSecret } from './identity.ts';
 import { Link, type LinkOptions, addressFileOf } from './link.ts';
-import { answerCall, sendMessage, unknownPeerBytesMax } from './messages.ts';
-import { dialMachine, unknownPeersMax } from './port.ts';
+import { answerCall, sendMessage, strangerBytesMax } from './messages.ts';
+import { dialMachine, strangersMax } from './port.ts';
 import { StreamPool, servePool } from './stream-pool.ts';
 import { refusedCopies } from './twins.ts';
 
@@ -194,7 +194,7 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
   const inputs = [
     ...['channel', 'call-back', 'echo'].map((service) => framed(Buffer.from(JSON.stringify({ service, epoch: '' })))),
     ...['null', '7', '{', '['.repeat(8000)].map((json) => framed(Buffer.from(json))),
-    framed(Buffer.alloc(0), unknownPeerBytesMax + 1),
+    framed(Buffer.alloc(0), strangerBytesMax + 1),
     framed(Buffer.alloc(0), 2 ** 32 - 1),
     ...Array.from({ length: 12 }, (_, i) => (i % 2 ? noise(random.below(64)) : framed(noise(random.below(64))))),
   ];
@@ -206,7 +206,7 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
   const plain = connect(port, host).on('error', () => {});
   await once(plain.end(noise(500)).resume(), 'close').catch(() => {});
   const idle: Socket[] = [];
-  for (let i = 0; i < unknownPeersMax + 10; i++) {
+  for (let i = 0; i < strangersMax + 10; i++) {
     idle.push(
       connect(port, host)
         .on('error', () => {})

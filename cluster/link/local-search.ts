@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
-/** Broadcasts repeat, because the other machine opens its search port only after it notices an unreachable peer. */
+/** Broadcasts repeat, because the other machine opens its search port only when it cannot reach a machine. */
 const roundMs = 500;
 const echoesMax = 8;
 /** Queries and echoes differ, so that two machines never answer each other's echoes in a loop. */

@@ -4,8 +4,8 @@ import { systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 
 export const messageBytesMax = 1024 * 1024;
-/** The size limit for the first message from a peer whose public key is not in the table of machines. */
-export const unknownPeerBytesMax = 8 * 1024;
+/** The size limit for the first message from a stranger: a machine whose public key is not in the table. */
+export const strangerBytesMax = 8 * 1024;
 
 /** A read found the connection closed. Every other error of a read is about the message. */
 export class ConnectionEndedError extends Error {

@@ -6,7 +6,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keyOfRemote, type Identity } from './identity.ts';
-import { ConnectionEndedError, messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
+import { ConnectionEndedError, messageBytesMax, readMessage, strangerBytesMax } from './messages.ts';
 
 const ALPNProtocols = ['kuorum-link/1'];
 /** The time limit for the handshake and the first message together. */
@@ -15,7 +15,7 @@ export const handshakeTimeoutMs = 10_000;
  * The maximum number of connections that have not presented a known key. Beyond it the oldest is closed, so that
  * unknown clients cannot lock machines out with idle connections.
  */
-export const unknownPeersMax = 256;
+export const strangersMax = 256;
 const connectionsMax = 20_000;
 /** The delay between connection attempts to successive addresses. */
 const staggerMs = 100;
@@ -60,7 +60,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
     const isKnown = options.isKnown(key);
     if (isKnown) unverified.delete(origin);
     try {
-      const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : unknownPeerBytesMax);
+      const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : strangerBytesMax);
       entry?.cancel();
       options.accept(socket, key, opening);
     } catch (error) {
@@ -89,7 +89,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
       all.delete(raw);
       if (unverified.get(origin) === entry) unverified.delete(origin);
     });
-    if (unverified.set(origin, entry).size <= unknownPeersMax) return;
+    if (unverified.set(origin, entry).size <= strangersMax) return;
     const [oldest = ''] = unverified.keys();
     unverified.get(oldest)?.raw.destroy();
     unverified.delete(oldest);

@@ -32,7 +32,7 @@ export interface RemoteMachineOptions {
   readonly tickMs: number;
   /** connects to the machine, at `host` or at any known address */
   dial(host?: string): Promise<TLSSocket>;
-  /** identifies this process, so that peers can detect a twin (a second process that uses the same machine key) */
+  /** identifies this process, so that others can detect a twin (a second process that uses the same machine key) */
   run(): { readonly run: string; readonly ageMs: number };
   /** returns the machine table and the machines' addresses, which a new channel sends first */
   news(): object;

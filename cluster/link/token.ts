@@ -8,7 +8,7 @@ import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from 
 export interface Token {
   readonly hosts: readonly string[];
   readonly port: number;
-  /** the hash of the inviter's public key. The joining machine sends the secret only to a peer with that key */
+  /** the hash of the inviter's public key. The joining machine sends the secret only to a machine with that key */
   readonly key: string;
   readonly secret: string;
   readonly isReplica: boolean;

@@ -76,9 +76,9 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
 }
 
 /**
- * Serves a peer whose key is not in the table of machines. It may call only `offer` and `admit`, the steps of a join.
+ * Serves a machine whose key is not in the table. It may call only `offer` and `admit`, the steps of a join.
  */
-export function serveUnknownPeer(host: Host, socket: Socket, key: string, opening: OpeningMessage): void {
+export function serveStranger(host: Host, socket: Socket, key: string, opening: OpeningMessage): void {
   const work = opening['service'] === 'offer' ? offer : opening['service'] === 'admit' ? admit : undefined;
   if (work === undefined) socket.destroy();
   else void answerCall(socket, () => work(host, key, opening));

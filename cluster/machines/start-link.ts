@@ -14,7 +14,7 @@ import { answerRecovery, noteServing, yieldToMajority } from './dismissal.ts';
 import { startPeriodicTasks } from './duties.ts';
 import { Mirror } from './mirror.ts';
 import { PodLink } from './pod-link.ts';
-import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf, type Service } from './services.ts';
+import { serveCommands, serveSimulatedNodes, serveStranger, servicesOf, type Service } from './services.ts';
 import { ImageFetcher } from './shared-images.ts';
 
 /** Starts the parts of the link process, which connects this machine with the cluster's other machines. */
@@ -54,7 +54,7 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
     log,
     hasVxlan: () => layout().config.network.vxlan,
     serve,
-    serveStranger: (socket, key, opening) => serveUnknownPeer(host, socket, key, opening),
+    serveStranger: (socket, key, opening) => serveStranger(host, socket, key, opening),
     hasVote: () => layout().replicas.some(({ name }) => stateOf(layout(), name).state === 'running'),
     onRecovered: (teller, agoMs) => void answerRecovery(host, teller, agoMs).catch(warn),
     onOverruled: (name) => yieldToMajority(host, name),

@@ -8,7 +8,7 @@ import type { LeaseCandidate } from '../../api/types/coordination-v1beta1.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { startRealComponent, type RealComponent } from '../testing/peers/real-component.ts';
+import { startRealComponent, type RealComponent } from '../testing/upstream/real-component.ts';
 
 t.setTimeout(300_000);
 const timeoutMs = 120_000;

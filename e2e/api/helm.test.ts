@@ -1,7 +1,7 @@
 /** Installs, upgrades, tests, rolls back and removes a chart, with each version of Helm on this machine. */
 import { join } from 'node:path';
 import t from 'tap';
-import { writeHelmChart } from '../testing/peers/helm-chart.ts';
+import { writeHelmChart } from '../testing/upstream/helm-chart.ts';
 import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { createNamespace, ShellSession, untilMatches, type Step } from '../testing/shell-session.ts';

@@ -66,8 +66,8 @@ else {
       mkdirSync(join(folder, 'bin'));
       const program = `#!/bin/sh\nexec ${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')} "$@"\n`;
       writeFileSync(join(folder, 'bin', 'kuorum'), program, { mode: 0o755 });
-      const peers = ['kubeadm', 'kubelet'].map((name) => dirname(findPeer(name) ?? ''));
-      const PATH = [join(folder, 'bin'), ...peers, process.env['PATH']].join(':');
+      const folders = ['kubeadm', 'kubelet'].map((name) => dirname(findPeer(name) ?? ''));
+      const PATH = [join(folder, 'bin'), ...folders, process.env['PATH']].join(':');
       const env = { ...buildOnce(), PATH, HOME: folder, KUBECONFIG: join(folder, 'admin.conf') };
       const onNode = (command: string) => execute('sh', ['-c', command], { env, cwd: folder, timeoutMs: 400_000 });
       const onControl = (command: string) =>

@@ -9,8 +9,8 @@ import { eventually } from '../../testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { prometheusObjects } from '../testing/peers/prometheus-pod.ts';
-import { dashboardQueries, prometheusFiles, renderStack } from '../testing/peers/prometheus-stack.ts';
+import { prometheusObjects } from '../testing/upstream/prometheus-pod.ts';
+import { dashboardQueries, prometheusFiles, renderStack } from '../testing/upstream/prometheus-stack.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 

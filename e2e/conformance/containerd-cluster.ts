@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
 import { containerdMissing, podRanges, startContainerd } from '../../node/kubelet/testing/containerd.ts';
 import { kuorumProgram, startCluster } from '../../testing/local-cluster.ts';
-import type { Addon } from '../testing/peers/kubeadm-addons.ts';
+import type { Addon } from '../testing/upstream/kubeadm-addons.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { kubeletCommand } from './containerd-node.ts';
 import { buildConformanceImages } from './images.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { buildConformanceImages } from './images.ts';
-import { buildAddonImages, installAddon, type Addon } from '../testing/peers/kubeadm-addons.ts';
+import { buildAddonImages, installAddon, type Addon } from '../testing/upstream/kubeadm-addons.ts';
 import type { RunningCluster } from './running-cluster.ts';
 
 async function mustRun(...args: string[]): Promise<void> {

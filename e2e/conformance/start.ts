@@ -27,7 +27,7 @@ import { runInLanes } from './lanes.ts';
 import { obstacleOf } from './obstacles.ts';
 import { containerdClusterMissing, startContainerdCluster } from './containerd-cluster.ts';
 import { missingImagePrograms } from './images.ts';
-import { addonPrograms } from '../testing/peers/kubeadm-addons.ts';
+import { addonPrograms } from '../testing/upstream/kubeadm-addons.ts';
 import { startOwnCluster } from './own-cluster.ts';
 import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import type { TestOutcome } from './report.ts';

@@ -17,9 +17,9 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 import { autoscalerDefaults } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
 import { podOf } from '../../controllers/manager/horizontal-pod-autoscaling/testing/target.ts';
 import { AutoscalerCases, type AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
-import { registerAdapter, startMetricsAdapter, type PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
+import { registerAdapter, startMetricsAdapter, type PreparedAnswers } from '../testing/upstream/metrics-adapter.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { startRealComponent } from '../testing/peers/real-component.ts';
+import { startRealComponent } from '../testing/upstream/real-component.ts';
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
 

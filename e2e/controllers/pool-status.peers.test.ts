@@ -13,7 +13,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { claims, requests, rules, slices } from '../../controllers/manager/pool-status/testing/pools.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { startRealComponent } from '../testing/peers/real-component.ts';
+import { startRealComponent } from '../testing/upstream/real-component.ts';
 
 t.setTimeout(300_000);
 const controller = 'resourcepoolstatusrequest-controller';

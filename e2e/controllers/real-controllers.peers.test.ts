@@ -1,5 +1,5 @@
 import t from 'tap';
-import { playRealControllers, realControllersMissing } from '../testing/peers/real-controllers.ts';
+import { playRealControllers, realControllersMissing } from '../testing/upstream/real-controllers.ts';
 
 t.setTimeout(600_000); // only catches a hang; busy machines are slow
 

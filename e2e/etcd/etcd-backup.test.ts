@@ -15,7 +15,7 @@ import { contentOf, fill } from '../../store/etcd/testing/test-content.ts';
 import { execute, kuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { etcdReleases } from '../testing/peers/real-etcd.ts';
+import { etcdReleases } from '../testing/upstream/real-etcd.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 

@@ -91,10 +91,10 @@ async function askAll(port: number, cases: readonly GatewayCase[]): Promise<Answ
 const shown = ({ path, body, method = 'POST', headers = {} }: GatewayCase): string =>
   `${method} ${path} ${(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')).slice(0, 200)} ${JSON.stringify(headers)}`;
 
-for (const peer of ['etcd-3.7', 'etcd-3.6']) {
-  void t.test(`answers of the JSON gateway are those of ${peer}`, { skip: skipUnlessInstalled(peer) }, async (t) => {
+for (const release of ['etcd-3.7', 'etcd-3.6']) {
+  void t.test(`answers of the JSON gateway are those of ${release}`, { skip: skipUnlessInstalled(release) }, async (t) => {
     const { port: ours } = await startMember(t);
-    const { port: theirs } = await startMember(t, { program: findPeer(peer)! });
+    const { port: theirs } = await startMember(t, { program: findPeer(release)! });
     const cases = [...gatewayCases, ...malformedCases];
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {

@@ -10,7 +10,7 @@ import { bytes, text, TestClient } from '../../store/etcd/testing/test-client.ts
 import { flagsOf, startEtcd } from '../../testing/etcd-process.ts';
 import { execute, kuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
-import { etcdReleases } from '../testing/peers/real-etcd.ts';
+import { etcdReleases } from '../testing/upstream/real-etcd.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 

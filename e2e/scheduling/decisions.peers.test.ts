@@ -8,7 +8,7 @@ import { csiDrivers, deviceClasses, namespaces, pods, storageClasses } from '../
 import { failBindingAnnotation } from './extender.ts';
 import { OurScheduler } from './our-scheduler.ts';
 import { owners } from './owners.ts';
-import { schedulerMissing, startPeerScheduler, type PeerScheduler, type Verdict } from './peer-scheduler.ts';
+import { schedulerMissing, startRealScheduler, type RealScheduler, type Verdict } from './real-scheduler.ts';
 import { randomCluster } from './random-cluster.ts';
 import * as devices from './random-devices.ts';
 import * as storage from './random-storage.ts';
@@ -46,11 +46,11 @@ const normalize = (verdict: Verdict): string =>
 
 const isSame = ({ ours, real }: Judged): boolean => normalize(ours) === normalize(real);
 
-async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Judged[]> {
+async function judge(api: ScratchApi, upstream: RealScheduler, waiting: readonly Pod[]): Promise<Judged[]> {
   const made = await Promise.all(waiting.map((pod) => api.createWaiting(pod)));
-  const own = new OurScheduler(api.stored, peer.profiles);
+  const own = new OurScheduler(api.stored, upstream.profiles);
   const ours = made.map((pod) => own.verdictOn(pod));
-  const real = await Promise.all(made.map((pod) => peer.verdictOn(pod)));
+  const real = await Promise.all(made.map((pod) => upstream.verdictOn(pod)));
   await Promise.all(made.map((pod) => api.delete(pods, pod)));
   return waiting.map((pod, i) => ({ pod, ours: ours[i]!, real: real[i]! }));
 }
@@ -76,12 +76,12 @@ interface Choice {
  * Lets the real scheduler choose nodes, one pod at a time. Returns the cases in which the chosen node does not have the
  * top score in our scheduler.
  */
-async function wrongChoices(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Choice[]> {
+async function wrongChoices(api: ScratchApi, upstream: RealScheduler, waiting: readonly Pod[]): Promise<Choice[]> {
   const wrong: Choice[] = [];
-  const own = new OurScheduler(api.stored, peer.profiles);
+  const own = new OurScheduler(api.stored, upstream.profiles);
   for (const pod of waiting.flatMap((each) => choosingPod(each) ?? [])) {
     const made = await api.createWaiting(pod);
-    const chosen = await peer.choiceFor(made);
+    const chosen = await upstream.choiceFor(made);
     await api.delete(pods, made);
     if (chosen === undefined) continue;
     const ours = own.bestFor(made);
@@ -94,25 +94,25 @@ void t.test('the same nodes pass the filters of both schedulers', { skip: schedu
   t.comment(`measured: ${clusters} clusters from seed ${seed}; repeat with KUORUM_SEED=${seed}`);
   const api = await ScratchApi.start(t);
   await createShared(api);
-  const peer = await startPeerScheduler(t, api);
+  const upstream = await startRealScheduler(t, api);
   const counts = { pods: 0, withNodes: 0 };
   for (let i = seed; i < seed + clusters; i++) {
     const { objects, waiting, leaving } = randomCluster(i, podsPerCluster);
     await Promise.all(objects.flatMap(({ ref, items }) => items.map((item) => api.create(ref, item))));
     await Promise.all(leaving.map((pod) => api.leave(pod)));
-    let judged = await judge(api, peer, waiting);
+    let judged = await judge(api, upstream, waiting);
     for (const { ours } of judged) {
       counts.pods++;
       if (ours.passed.length > 0) counts.withNodes++;
     }
     for (let attempt = 1; attempt < attemptsMax && !judged.every(isSame); attempt++) {
       const again = judged.filter((one) => !isSame(one)).map(({ pod }) => pod);
-      judged = await judge(api, peer, again);
+      judged = await judge(api, upstream, again);
     }
     for (const { pod, ours, real } of judged.filter((one) => !isSame(one))) {
       t.strictSame(ours, real, `${pod.metadata?.name} in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
     }
-    const wrong = await wrongChoices(api, peer, waiting);
+    const wrong = await wrongChoices(api, upstream, waiting);
     if (wrong.length > 0) t.strictSame(wrong, [], `the choices in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
     await api.clear();
   }

@@ -12,8 +12,8 @@ import { systemRandom } from '../../base/random.ts';
 import { nodes, podGroups, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
-import { startRealComponent } from '../testing/peers/real-component.ts';
-import { schedulerMissing } from './peer-scheduler.ts';
+import { startRealComponent } from '../testing/upstream/real-component.ts';
+import { schedulerMissing } from './real-scheduler.ts';
 import { randomGangs, type RandomGangs } from './random-gangs.ts';
 import { ScratchApi } from './scratch-api.ts';
 

@@ -7,7 +7,7 @@ import { ClusterCache } from '../../controllers/scheduler/cache/cluster-cache.ts
 import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
 import type { Profile } from '../../controllers/scheduler/profile.ts';
 import type { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
-import type { Verdict } from './peer-scheduler.ts';
+import type { Verdict } from './real-scheduler.ts';
 
 /** Runs our scheduler's plugins on pods, against a cluster that consists of the `stored` objects. */
 export class OurScheduler {

@@ -13,7 +13,7 @@ import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startKuorum } from '../../testing/local-cluster.ts';
-import { startRealComponent } from '../testing/peers/real-component.ts';
+import { startRealComponent } from '../testing/upstream/real-component.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import type { Maker } from '../testing/maker.ts';
 

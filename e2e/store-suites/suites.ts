@@ -1,7 +1,7 @@
 /** A Go test suite of etcd or Kubernetes. `npm run peers` compiles it to a test binary. */
 export interface Suite {
   readonly program: string;
-  /** the folder of the tests' Go package, in which they run; relative to the parent of the peers' `bin` folder */
+  /** the folder of the tests' Go package, in which they run; relative to the parent of the program's `bin` folder */
   readonly folder: string;
   /** matches the names of the Go files whose tests are run */
   readonly files: RegExp;

@@ -49,7 +49,7 @@ async function targetOf(plane: ControlPlane): Promise<ApiTarget> {
 async function measureReplicas(plane: ControlPlane): Promise<void> {
   const added = await Promise.all([plane.addServer(), plane.addServer()]);
   await sleep(settleMs);
-  results.add('replicas', plane.store.peer, {
+  results.add('replicas', plane.store.kind, {
     'ms until two more API servers are ready': Math.max(...added.map(({ readyMs }) => readyMs)),
     'resident MB of three API servers and the store': plane.residentMB(),
   });
@@ -63,9 +63,9 @@ async function compare(planes: readonly ControlPlane[]): Promise<void> {
     console.log(name);
     const outcomes = await measure(workload, targets, workload.isCold ? { ...phases, rounds: 1 } : phases);
     for (const [i, { rounds, error }] of outcomes.entries()) {
-      const { peer } = planes[i]!.store;
-      if (error !== undefined) results.fail(name, peer, error);
-      for (const round of rounds) results.add(name, peer, figuresOf(round));
+      const { kind } = planes[i]!.store;
+      if (error !== undefined) results.fail(name, kind, error);
+      for (const round of rounds) results.add(name, kind, figuresOf(round));
     }
   }
   for (let round = 1; isWanted('replicas') && round <= phases.rounds; round++)

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type KubeApiserver, startKubeApiserver } from '../../../testing/api-server-process.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
-import { type Peer, StoreProcesses } from '../../targets/store-processes.ts';
+import { type StoreKind, StoreProcesses } from '../../targets/store-processes.ts';
 
 export function realProgram(...names: readonly string[]): string {
   const path = names.map((name) => findPeer(name)).find((each) => each !== undefined);
@@ -23,9 +23,9 @@ export class ControlPlane {
   }
 
   /** Starts an empty store and one API server, calls `use`, and stops them. */
-  static async with<T>(peer: Peer, members: number, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
+  static async with<T>(kind: StoreKind, members: number, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
     const plane = new ControlPlane(
-      await StoreProcesses.start(peer, members, peer === 'etcd' ? { etcd: realEtcd() } : {}),
+      await StoreProcesses.start(kind, members, kind === 'etcd' ? { etcd: realEtcd() } : {}),
     );
     try {
       await plane.addServer();
@@ -44,7 +44,7 @@ export class ControlPlane {
     const { store } = this;
     const leader = await store.healthy();
     const server = await startKubeApiserver({
-      program: store.peer === 'kuorum' ? 'kuorum' : realProgram('kube-apiserver'),
+      program: store.kind === 'kuorum' ? 'kuorum' : realProgram('kube-apiserver'),
       folder: mkdtempSync(join(store.folder, 'apiserver-')),
       // list the leader first, because our API server prefers the first URL
       etcdServers: [...new Set([leader, ...store.members])].map(({ clientUrl }) => clientUrl),

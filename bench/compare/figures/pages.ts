@@ -28,7 +28,7 @@ function theOnly(what: string, values: readonly string[]): string {
 function setUp(): string {
   const raws = names.map(rawOf);
   const of = (field: 'commit' | 'machine' | 'node'): string[] => raws.map((raw) => raw[field]);
-  const peer = (name: string): string => {
+  const version = (name: string): string => {
     const lines = raws.flatMap(({ peers }) => peers).filter((line) => line.startsWith(name));
     const versions = lines.map((line) => /\d+\.\d+\.\d+/.exec(line)?.[0] ?? line);
     return `${name} ${theOnly(`version of ${name}`, versions)}`;
@@ -37,7 +37,7 @@ function setUp(): string {
     `- Commit: ${theOnly('commit', of('commit'))}`,
     `- Machine: ${theOnly('machine', of('machine'))}, Linux`,
     `- Node.js: ${[...new Set(of('node'))].join(', or, in tables that say so, ')}`,
-    `- Peers: ${peer('etcd')} and ${peer('Kubernetes')}`,
+    `- Compared with: ${version('etcd')} and ${version('Kubernetes')}`,
   ].join('\n');
 }
 
@@ -45,11 +45,11 @@ const medianText = (rounds: readonly number[]): string => numberText(median(roun
 const spreadText = (rounds: readonly number[]): string =>
   `${medianText(rounds)} (${numberText(Math.min(...rounds))}–${numberText(Math.max(...rounds))})`;
 
-function tableText({ peer, isBrief, rows }: Table): string {
+function tableText({ upstream, isBrief, rows }: Table): string {
   const found = rows.map(([label, ...place]) => ({ label, ...rowOf(...place) }));
   const hasFloor = !isBrief && found.some(({ floor }) => floor !== undefined);
   const cell = (rounds?: readonly number[]): string => (rounds ? (isBrief ? medianText : spreadText)(rounds) : '');
-  const head = ['Kuorum', ...(peer ? [peer, 'ratio'] : []), ...(hasFloor ? ['floor'] : [])];
+  const head = ['Kuorum', ...(upstream ? [upstream, 'ratio'] : []), ...(hasFloor ? ['floor'] : [])];
   const body = found.map(({ label, kuorum, real, floor }) => {
     const ratio = real ? numberText(Number((median(kuorum) / median(real)).toPrecision(2))) : '';
     return [label, ...[cell(kuorum), cell(real), ratio, cell(floor)].slice(0, head.length)];

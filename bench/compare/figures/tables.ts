@@ -3,7 +3,7 @@ import type { Name } from './measurements.ts';
 type Line = readonly [label: string, file: Name, workload: string, figure: string];
 
 export interface Table {
-  readonly peer?: string;
+  readonly upstream?: string;
   /** if true, the table shows only the medians, and omits their ranges and the benchmark commands */
   readonly isBrief?: boolean;
   readonly rows: readonly Line[];
@@ -17,7 +17,7 @@ const bigStore = '1,000,000 keys of 256 B';
 const outage = 'ms without writes';
 
 const store = (file: Name): Table => ({
-  peer: 'etcd',
+  upstream: 'etcd',
   rows: [
     rate(file, 'first 3,000 puts, 1 in flight'),
     rate(file, 'first 3,000 puts, 16 in flight'),
@@ -39,7 +39,7 @@ export const tables: Readonly<Record<string, Table>> = {
   store: store('store'),
   'store on Node.js 20': store('store-node-20'),
   'big store': {
-    peer: 'etcd',
+    upstream: 'etcd',
     rows: [
       ['memory of a member, MiB', 'big-store', bigStore, 'resident MiB'],
       ['start of a killed member, ms', 'big-store', bigStore, 'start ms'],
@@ -47,7 +47,7 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
   },
   failover: {
-    peer: 'etcd',
+    upstream: 'etcd',
     rows: [
       ["the store's leader is killed, ms", 'failover-kill', 'kill', outage],
       ["the store's leader hangs, ms", 'failover-pause', 'pause', outage],
@@ -55,7 +55,7 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
   },
   api: {
-    peer: 'kube-apiserver',
+    upstream: 'kube-apiserver',
     rows: [
       rate('api', creates),
       rate('api', 'applies of a Deployment, 64 in flight'),
@@ -76,7 +76,7 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
   },
   'control plane': {
-    peer: 'Kubernetes',
+    upstream: 'Kubernetes',
     rows: [
       ['a Deployment grows from 0 to 1,000 pods, s', 'controllers', '0 to 1000 pods', 'seconds'],
       ['its rolling update, s', 'controllers', 'rolling update', 'seconds'],
@@ -100,7 +100,7 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
   },
   readme: {
-    peer: 'etcd or Kubernetes',
+    upstream: 'etcd or Kubernetes',
     isBrief: true,
     rows: [
       ["pause of writes when the store's leader is killed, ms", 'failover-kill', 'kill', outage],

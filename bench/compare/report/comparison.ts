@@ -56,7 +56,7 @@ export class Results {
   }
 
   /** Prints the medians, and the ratio of Kuorum's to upstream's. With `--out`, it also saves all rounds. */
-  report(peers: readonly string[] = []): void {
+  report(programs: readonly string[] = []): void {
     console.table(
       this.#rows.map(({ workload, figure, kuorum, real, floor }) => ({
         workload,
@@ -66,8 +66,8 @@ export class Results {
         ...(floor && { floor: median(floor) }),
       })),
     );
-    for (const line of [...peers.map((peer) => `real: ${peer}`), ...this.#failures]) console.log(line);
+    for (const line of [...programs.map((name) => `real: ${name}`), ...this.#failures]) console.log(line);
     const file = process.env['KUORUM_BENCH_OUT'];
-    if (file !== undefined) saveComparison(file, { peers, rows: this.#rows });
+    if (file !== undefined) saveComparison(file, { peers: programs, rows: this.#rows });
   }
 }

@@ -89,10 +89,10 @@ async function compareWorkloads(): Promise<Measurement[]> {
 }
 
 async function compareBigStores(): Promise<void> {
-  for (const peer of ['kuorum', 'etcd'] as const) {
-    const group = await StoreProcesses.start(peer, replicas, { etcd, signal: abort.signal });
+  for (const kind of ['kuorum', 'etcd'] as const) {
+    const group = await StoreProcesses.start(kind, replicas, { etcd, signal: abort.signal });
     try {
-      results.add(bigName, peer, await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys));
+      results.add(bigName, kind, await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys));
     } finally {
       await group.stop();
     }

@@ -13,7 +13,7 @@ import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
 import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { versionOf } from '../../run/run-bench.ts';
-import { type Peer, StoreProcesses } from '../../targets/store-processes.ts';
+import { type StoreKind, StoreProcesses } from '../../targets/store-processes.ts';
 import { type LeaderFault, failLeader, leaderFaults } from '../../workloads/kill-leader.ts';
 import { realEtcd } from '../api/control-plane.ts';
 import { Results } from '../report/comparison.ts';
@@ -30,28 +30,28 @@ if (!(fault in leaderFaults)) throw new Error('--fault kill|stop|pause|disk');
 const hasEtcd = !flags.cluster && fault !== 'disk';
 const results = new Results();
 
-async function tryRepeatedly(peer: Peer, once: (number: number) => Promise<number>): Promise<void> {
+async function tryRepeatedly(kind: StoreKind, once: (number: number) => Promise<number>): Promise<void> {
   for (let number = 1; number <= Number(flags.tries); number++) {
     const outageMs = Math.round(await once(number));
-    results.add(fault, peer, { 'ms without writes': outageMs });
-    console.log(`${peer}, ${fault} ${number}: ${outageMs} ms`);
+    results.add(fault, kind, { 'ms without writes': outageMs });
+    console.log(`${kind}, ${fault} ${number}: ${outageMs} ms`);
   }
 }
 
-async function onStore(peer: Peer): Promise<void> {
+async function onStore(kind: StoreKind): Promise<void> {
   const ours = { env: { GOFAIL_HTTP: '127.0.0.1:0' } };
-  const group = await (peer === 'etcd'
+  const group = await (kind === 'etcd'
     ? StoreProcesses.start('etcd', 3, { etcd: realEtcd() })
     : StoreProcesses.start('kuorum', 3, fault === 'disk' ? ours : {}));
   const once = async (number: number): Promise<number> => {
     const afterMs = 700 + (number % 10) * 11; // vary when the fault strikes between two heartbeats
-    const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || peer === 'etcd' ? 3000 : 300);
+    const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || kind === 'etcd' ? 3000 : 300);
     const { failover, longestGapMs } = await failLeader(group, { fault, perSecond: 400, afterMs, durationMs });
     if (failover.outageMs === undefined || failover.lost > 0) throw new Error(JSON.stringify(failover));
     return fault === 'disk' ? longestGapMs : failover.outageMs;
   };
   try {
-    await tryRepeatedly(peer, once);
+    await tryRepeatedly(kind, once);
   } finally {
     await group.stop();
   }

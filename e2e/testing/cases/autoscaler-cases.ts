@@ -8,7 +8,7 @@ import type {
 import type { Random } from '../../../base/random.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import type { PodState } from '../../../controllers/manager/horizontal-pod-autoscaling/testing/target.ts';
-import type { PreparedAnswers } from '../peers/metrics-adapter.ts';
+import type { PreparedAnswers } from '../upstream/metrics-adapter.ts';
 
 export interface AutoscalerCase {
   readonly name: string;

@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Profile } from '../../controllers/scheduler/profile.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
-import { startRealComponent } from '../testing/peers/real-component.ts';
+import { startRealComponent } from '../testing/upstream/real-component.ts';
 import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
@@ -31,7 +31,7 @@ export interface Verdict {
   readonly message: string;
 }
 
-export interface PeerScheduler {
+export interface RealScheduler {
   /** the profiles of its configuration */
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
@@ -43,7 +43,7 @@ export interface PeerScheduler {
 }
 
 /** Starts the real kube-scheduler. A test extender records its decisions and keeps it from binding pods. */
-export async function startPeerScheduler(test: Test, api: ScratchApi): Promise<PeerScheduler> {
+export async function startRealScheduler(test: Test, api: ScratchApi): Promise<RealScheduler> {
   const extender = await startRecordingExtender();
   test.teardown(() => extender.stop());
   const file = join(api.folder, 'scheduler.json');
