@@ -19,7 +19,7 @@ import { WebLoad } from './load/web-load.ts';
 import { checkOf, type Check, type ChaosResult } from './report/run-result.ts';
 import { checkFaultsHappened, judge } from './report/verdict.ts';
 import { Run, type Part, type RunEnvironment } from './run.ts';
-import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
+import { coolDownMs, drawSchedule, warmUpMs } from './scenario/schedule.ts';
 import { hasFaultOf, requiredFaults, type Scenario } from './scenario/scenario.ts';
 import { pause, secondsText } from './waits.ts';
 
@@ -118,10 +118,10 @@ class ChaosRun {
     const context = { load: this.clients?.load, web: this.web, required: requiredFaults(scenario) };
     const runner = new FaultRunner(this.run, { ...context, signal: over.signal, ...(followers[0] && { afterFault }) });
     this.#runner = runner;
-    const plan = planFaults(scenario, this.run.cluster.names.length, seededRandom(seed));
+    const schedule = drawSchedule(scenario, this.run.cluster.names.length, seededRandom(seed));
     const faults = this.clients
-      ? runner.run(plan, warmUpMs, durationMs - (scenario.isRandom ? coolDownMs : 0))
-      : runner.run(plan, 0, durationMs);
+      ? runner.run(schedule, warmUpMs, durationMs - (scenario.isRandom ? coolDownMs : 0))
+      : runner.run(schedule, 0, durationMs);
     try {
       if (command.length > 0) {
         const started = startCommand(this.run, command);

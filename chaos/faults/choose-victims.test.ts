@@ -1,13 +1,13 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { planFaults } from '../scenario/fault-plan.ts';
+import { drawSchedule } from '../scenario/schedule.ts';
 import { parseScenario } from '../scenario/read-scenario.ts';
 import { chooseVictims } from './choose-victims.ts';
 
 const replicas = ['replica-1', 'replica-2', 'replica-3'];
-const plannedOf = (entry: string) => {
-  const [planned] = planFaults(parseScenario(`faults: [{fault: ${entry}}]`, 'my.yaml', '.'), 3, seededRandom(1));
-  return { ...planned!, pick: 0 };
+const scheduledOf = (entry: string) => {
+  const [scheduled] = drawSchedule(parseScenario(`faults: [{fault: ${entry}}]`, 'my.yaml', '.'), 3, seededRandom(1));
+  return { ...scheduled!, pick: 0 };
 };
 
 /** replica-1 leads. `lasting`, if set, is a fault that is still active on replica-3. */
@@ -36,8 +36,8 @@ void t.test(
   async (t) => {
     for (const [fault, other, chosen] of cases) {
       const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;
-      const lasting = other === undefined ? [] : [{ planned: plannedOf(other), victims: ['replica-3'] }];
-      t.strictSame(chooseVictims(plannedOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
+      const lasting = other === undefined ? [] : [{ scheduled: scheduledOf(other), victims: ['replica-3'] }];
+      t.strictSame(chooseVictims(scheduledOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
     }
   },
 );

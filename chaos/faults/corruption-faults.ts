@@ -154,11 +154,11 @@ const flipped = 'a bit of it is flipped';
  * Flips a bit in an acknowledged record in the middle of the log, with intact records after it. A crash cannot cause
  * such damage.
  */
-function flipInLog({ planned }: InjectionContext, file: string): { detail: string; undo: () => void } {
+function flipInLog({ scheduled }: InjectionContext, file: string): { detail: string; undo: () => void } {
   const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
-  const at = segmentHeaderBytes + Math.floor(planned.strength * (lastSound - segmentHeaderBytes));
-  const bit = planned.number % 8;
+  const at = segmentHeaderBytes + Math.floor(scheduled.strength * (lastSound - segmentHeaderBytes));
+  const bit = scheduled.number % 8;
   flip(file, at, bit);
   return { detail: `bit ${bit} of byte ${at} of ${basename(file)}`, undo: () => flip(file, at, bit) };
 }
@@ -197,8 +197,8 @@ export const lastingDamage: Inject = async (strike) => {
  */
 export const flippedSnapshot: Inject = (strike) =>
   damageStopped(strike, 'snap', (victim, file) => {
-    const at = Math.floor(strike.planned.strength * statSync(file).size);
-    const bit = strike.planned.number % 8;
+    const at = Math.floor(strike.scheduled.strength * statSync(file).size);
+    const bit = strike.scheduled.number % 8;
     flip(file, at, bit);
     return {
       detail: `bit ${bit} of byte ${at} of ${basename(file)}`,
@@ -214,7 +214,7 @@ export const flippedSnapshot: Inject = (strike) =>
 export const tornSnapshot: Inject = (strike) =>
   damageStopped(strike, 'snap', (victim, file) => {
     const bytes = readFileSync(file);
-    const kept = Math.floor(strike.planned.strength * bytes.length);
+    const kept = Math.floor(strike.scheduled.strength * bytes.length);
     truncateSync(file, kept);
     // 'r+' overwrites without truncating first, because the member may be reading the file
     const undo = (): void => writeFileSync(file, bytes, { flag: 'r+' });
@@ -230,7 +230,7 @@ export const tornLog: Inject = (strike) =>
     const bytes = readFileSync(file);
     if (bytes.length < segmentHeaderBytes + recordHeaderBytes) throw new NotNowError(`${file} is too short`);
     const record = recordHeaderBytes + bytes.readUInt32LE(segmentHeaderBytes + 4);
-    const torn = 1 + Math.floor(strike.planned.strength * (record - 1));
+    const torn = 1 + Math.floor(strike.scheduled.strength * (record - 1));
     truncateSync(file, recordsEnd(file, bytes));
     appendFileSync(file, bytes.subarray(segmentHeaderBytes, segmentHeaderBytes + torn));
     return {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { InjectionContext } from './injector.ts';
-import type { PlannedFault } from './planned-fault.ts';
+import type { ScheduledFault } from './scheduled-fault.ts';
 import { fullDisk } from './disk-faults.ts';
 import { partition, resetLinks, slowLink } from './network-faults.ts';
 
@@ -32,8 +32,8 @@ const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegE
 for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
   void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'not a violation'}`, async (t) => {
     const { cluster, done } = clusterOf(hits, ends);
-    const planned = { strength: 0.2 } as PlannedFault;
-    const injected = await fullDisk({ cluster, victims: ['replica-1'], planned } as unknown as InjectionContext);
+    const scheduled = { strength: 0.2 } as ScheduledFault;
+    const injected = await fullDisk({ cluster, victims: ['replica-1'], scheduled } as unknown as InjectionContext);
     const found = await injected.heal();
     if (problem === undefined) t.equal(found, undefined);
     else t.match(found, problem);
@@ -49,7 +49,7 @@ void t.test('a partition stays in effect while another fault on the same link be
       network: { set: (from: string, to: string, mode: string) => modes.set(from + to, mode) },
     };
     const on = (victim: string) =>
-      ({ cluster, victims: [victim], planned: { strength: 0 } }) as unknown as InjectionContext;
+      ({ cluster, victims: [victim], scheduled: { strength: 0 } }) as unknown as InjectionContext;
     const cut = await partition(on('a'));
     const second = await other(on('b'));
     t.equal(modes.get('ab'), 'drop');

@@ -23,7 +23,7 @@ export const arm = (
 /** Delays every fdatasync of the Raft log, until the fault is healed or the process restarts. */
 export const slowDisk: Inject = async (strike) => {
   const victim = victimOf(strike);
-  const ms = 100 + Math.round(strike.planned.strength * 900);
+  const ms = 100 + Math.round(strike.scheduled.strength * 900);
   await arm(strike, victim, 'walBeforeSync', `sleep(${ms})`);
   return {
     detail: `fdatasync takes ${ms} ms`,
@@ -38,9 +38,9 @@ export const slowDisk: Inject = async (strike) => {
 const refusing =
   (code: string, expected: RegExp): Inject =>
   async (strike): Promise<Injected> => {
-    const { cluster, planned } = strike;
+    const { cluster, scheduled } = strike;
     const victim = victimOf(strike);
-    const point = planned.strength < 0.5 ? 'raftBeforeSave' : 'walBeforeSync';
+    const point = scheduled.strength < 0.5 ? 'raftBeforeSave' : 'walBeforeSync';
     const hitsBefore = await orNotNow(cluster.faultHits(victim, point));
     cluster.expectEnd(victim);
     await arm(strike, victim, point, `return("${code}")`);
@@ -79,9 +79,9 @@ const crashPoints = ['raftBeforeSave', 'raftAfterSave', 'walBeforeSync', 'walAft
  * database.
  */
 export const crashAt: Inject = async (strike) => {
-  const { cluster, planned } = strike;
+  const { cluster, scheduled } = strike;
   const victim = victimOf(strike);
-  const point = crashPoints[Math.floor(planned.strength * crashPoints.length)]!;
+  const point = crashPoints[Math.floor(scheduled.strength * crashPoints.length)]!;
   cluster.expectEnd(victim);
   await arm(strike, victim, point, 'panic');
   const ended = await cluster.ended(victim, diskTimeoutMs);

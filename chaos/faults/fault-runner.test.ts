@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import type { Run } from '../run.ts';
-import { planFaults } from '../scenario/fault-plan.ts';
+import { drawSchedule } from '../scenario/schedule.ts';
 import { parseScenario } from '../scenario/read-scenario.ts';
 import { requiredFaults } from '../scenario/scenario.ts';
 import { FaultRunner } from './fault-runner.ts';
@@ -26,7 +26,7 @@ async function recordsOf(text: string, name: string, last: number, seed = 1): Pr
     untilServing: async () => true,
   };
   const runner = new FaultRunner(run as unknown as Run, { required: requiredFaults(scenario), signal: over.signal });
-  await runner.run(planFaults(scenario, 1, seededRandom(seed)), 0, Infinity);
+  await runner.run(drawSchedule(scenario, 1, seededRandom(seed)), 0, Infinity);
   return runner.records;
 }
 
@@ -71,6 +71,6 @@ void t.test('an interruption ends a node fault even if the API does not answer',
   const client = { resource: () => ({ list }) };
   const run = { scenario, cluster, client, sampler: {}, signal, nowMs: () => 0, tell: () => {} };
   const runner = new FaultRunner(run as unknown as Run, { required: [], signal });
-  await runner.run(planFaults(scenario, 1, seededRandom(1)), 0, Infinity);
+  await runner.run(drawSchedule(scenario, 1, seededRandom(1)), 0, Infinity);
   t.strictSame(events.slice(0, 2), ['pause', 'resume']);
 });

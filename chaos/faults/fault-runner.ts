@@ -5,7 +5,7 @@ import { pause, secondsText, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
 import { NotNowError, type Injected, type InjectionContext } from './injector.ts';
-import type { FaultEntry, PlannedFault } from './planned-fault.ts';
+import type { FaultEntry, ScheduledFault } from './scheduled-fault.ts';
 import { allPods, runningPods } from './pod-faults.ts';
 import { isEvictableFrom } from './pod-moves.ts';
 import type { FaultRecord } from './fault-record.ts';
@@ -13,7 +13,7 @@ import type { FaultRecord } from './fault-record.ts';
 export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
   /** the entries that must occur for the run to be complete */
   readonly required: readonly FaultEntry[];
-  /** ends the plan and the active faults, except the first occurrence of a required one */
+  /** ends the schedule and the active faults, except the first occurrence of a required one */
   readonly signal: AbortSignal;
   /** called when a fault's targets have recovered. Unless faults overlap, the next one waits for this callback */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
@@ -24,7 +24,7 @@ const recoveryMs = 20_000;
 const attemptsMax = 3;
 const againMs = 2000;
 
-/** The main loop of a chaos run. Injects the planned faults one at a time, unless the plan lets them overlap. */
+/** The main loop of a chaos run. Injects the scheduled faults one at a time, unless the schedule lets them overlap. */
 export class FaultRunner {
   /** the scenario's entries whose fault has been injected at least once */
   readonly happened = new Set<FaultEntry>();
@@ -34,7 +34,7 @@ export class FaultRunner {
   readonly #run: Run;
   readonly #options: FaultRunnerOptions;
   readonly #activeFaults = new Set<{
-    planned: PlannedFault;
+    scheduled: ScheduledFault;
     victims: readonly string[];
     begun: Omit<FaultRecord, 'toMs'>;
   }>();
@@ -58,28 +58,28 @@ export class FaultRunner {
   }
 
   /**
-   * Runs the plan. The first fault waits `warmUpMs`, unless it has a fixed start time.
+   * Runs the schedule. The first fault waits `warmUpMs`, unless it has a fixed start time.
    * A fault that would end after `untilMs` does not start.
    */
-  async run(plan: Iterable<PlannedFault>, warmUpMs: number, untilMs: number): Promise<void> {
+  async run(schedule: Iterable<ScheduledFault>, warmUpMs: number, untilMs: number): Promise<void> {
     const { signal } = this.#options;
-    for (const planned of plan) {
-      const { hits, alone = hits === 'all' } = faultKindOf(planned.fault);
-      const { atMs } = planned.entry;
-      if (atMs === undefined && (alone || !planned.overlaps || this.#inFlight.size > 1))
+    for (const scheduled of schedule) {
+      const { hits, alone = hits === 'all' } = faultKindOf(scheduled.fault);
+      const { atMs } = scheduled.entry;
+      if (atMs === undefined && (alone || !scheduled.overlaps || this.#inFlight.size > 1))
         await Promise.all(this.#inFlight);
-      const gapMs = planned.number === 1 ? warmUpMs : planned.gapMs;
+      const gapMs = scheduled.number === 1 ? warmUpMs : scheduled.gapMs;
       const waitMs = atMs === undefined ? gapMs : Math.max(0, atMs - this.#run.nowMs());
-      if (this.#run.nowMs() + waitMs + planned.durationMs > untilMs) break;
+      if (this.#run.nowMs() + waitMs + scheduled.durationMs > untilMs) break;
       await pause(waitMs, signal);
-      const victims = await this.#victims(planned);
+      const victims = await this.#victims(scheduled);
       if (signal.aborted) break;
       if (typeof victims === 'string') {
-        this.#skip(planned, victims);
-        await pause(100, signal); // avoid a busy loop if the plan has no gaps between its faults
+        this.#skip(scheduled, victims);
+        await pause(100, signal); // avoid a busy loop if the schedule has no gaps between its faults
         continue;
       }
-      const strike = this.#attempt(planned, victims).finally(() => this.#inFlight.delete(strike));
+      const strike = this.#attempt(scheduled, victims).finally(() => this.#inFlight.delete(strike));
       this.#inFlight.add(strike);
       if (alone) await strike;
     }
@@ -91,25 +91,25 @@ export class FaultRunner {
    * Returns the targets, or the reason why there are none. It waits a while for a target to become available, unless
    * the scenario is random and the fault names no target.
    */
-  async #victims(planned: PlannedFault): Promise<readonly string[] | string> {
+  async #victims(scheduled: ScheduledFault): Promise<readonly string[] | string> {
     const { cluster, sampler, scenario } = this.#run;
     const { signal } = this.#options;
     const serves = (name: string): boolean => this.struck.includes(name) || sampler.serves(name);
     // first let the replicas recover from earlier faults, because a cluster survives only the loss of a minority
-    if (!isTimedAndHarmless(planned)) await until(() => cluster.names.every(serves), recoveryMs, signal);
+    if (!isTimedAndHarmless(scheduled)) await until(() => cluster.names.every(serves), recoveryMs, signal);
     let victims: readonly string[] | string = 'the API does not list pods';
     const choose = async (): Promise<boolean> => {
-      const running = await this.#candidates(planned);
+      const running = await this.#candidates(scheduled);
       const facts = { replicas: cluster.names, leader: sampler.leader, running, lasting: [...this.#activeFaults] };
-      victims = chooseVictims(planned, facts);
+      victims = chooseVictims(scheduled, facts);
       return typeof victims !== 'string';
     };
     if (!scenario.isRandom) await until(async () => this.#activeFaults.size === 0 || choose(), Infinity, signal);
-    await until(choose, scenario.isRandom && planned.entry.target === undefined ? 0 : recoveryMs, signal);
+    await until(choose, scenario.isRandom && scheduled.entry.target === undefined ? 0 : recoveryMs, signal);
     return victims;
   }
 
-  async #candidates({ fault, entry }: PlannedFault): Promise<readonly string[]> {
+  async #candidates({ fault, entry }: ScheduledFault): Promise<readonly string[]> {
     const { cluster, client } = this.#run;
     const { hits } = faultKindOf(fault);
     if (hits === 'pods') return runningPods(client, entry);
@@ -122,7 +122,7 @@ export class FaultRunner {
     return busy.length > 0 ? busy : cluster.nodeNames;
   }
 
-  #skip({ fault, entry }: PlannedFault, reason: string): void {
+  #skip({ fault, entry }: ScheduledFault, reason: string): void {
     this.skipped.set(entry, reason);
     this.#run.tell('fault', `${fault} left out: ${reason}`);
   }
@@ -131,32 +131,32 @@ export class FaultRunner {
    * Injects a fault. In a fixed (not random) scenario, retries a fault that cannot be injected right now, because the
    * run is incomplete unless each listed fault happens.
    */
-  async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
-    await this.#strike(planned, victims);
+  async #attempt(scheduled: ScheduledFault, victims: readonly string[], number = 1): Promise<void> {
+    await this.#strike(scheduled, victims);
     const { signal } = this.#options;
-    const isLeftOut = this.skipped.has(planned.entry) && !this.happened.has(planned.entry);
+    const isLeftOut = this.skipped.has(scheduled.entry) && !this.happened.has(scheduled.entry);
     if (!isLeftOut || this.#run.scenario.isRandom || number === attemptsMax) return;
     await pause(againMs, signal);
-    const next = await this.#victims(planned);
-    if (typeof next !== 'string' && !signal.aborted) await this.#attempt(planned, next, number + 1);
+    const next = await this.#victims(scheduled);
+    if (typeof next !== 'string' && !signal.aborted) await this.#attempt(scheduled, next, number + 1);
   }
 
-  async #strike(planned: PlannedFault, victims: readonly string[]): Promise<void> {
+  async #strike(scheduled: ScheduledFault, victims: readonly string[]): Promise<void> {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
     const { required, afterFault, load, web } = this.#options;
-    const { number, fault, entry, durationMs } = planned;
+    const { number, fault, entry, durationMs } = scheduled;
     // each required fault must run in full once, so its first occurrence ends early only if the run is interrupted
     const isRequired = required.includes(entry) && !this.happened.has(entry);
     const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);
     const { leader } = sampler;
     const begun = { number, fault, victims, leaderHit: victims.includes(leader ?? ''), detail: '', fromMs: nowMs() };
-    const lasting = { planned, victims, begun };
+    const lasting = { scheduled, victims, begun };
     this.#activeFaults.add(lasting);
     tell('fault', `${verb} ${victims.map((name) => (name === leader ? `${name} (leader)` : name)).join(', ')}`);
     let record: FaultRecord;
     try {
-      const injected = await inject({ cluster, client, load, web, victims, planned, signal });
+      const injected = await inject({ cluster, client, load, web, victims, scheduled, signal });
       this.happened.add(entry);
       begun.detail = injected.detail;
       await pause(durationMs - (nowMs() - begun.fromMs), signal);
@@ -170,7 +170,7 @@ export class FaultRunner {
       record = { ...begun, toMs: nowMs(), note, problem };
     } catch (error) {
       await cluster.recover(victims);
-      if (error instanceof NotNowError) return this.#skip(planned, error.message);
+      if (error instanceof NotNowError) return this.#skip(scheduled, error.message);
       record = { ...begun, toMs: nowMs(), problem: `the fault could not be carried out: ${messageOf(error)}` };
     } finally {
       this.#activeFaults.delete(lasting);

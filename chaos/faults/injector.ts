@@ -8,7 +8,7 @@ import type { FaultDraw } from './fault-settings.ts';
 export interface Injected {
   /** the details of the fault */
   readonly detail: string;
-  /** Prolongs the fault beyond its planned duration, until the promise resolves. Returns a note for the report. */
+  /** Prolongs the fault beyond its scheduled duration, until the promise resolves. Returns a note for the report. */
   linger?(): Promise<string>;
   /** Ends the fault. If something went wrong, returns a description of it. */
   heal(): Promise<string | undefined>;
@@ -22,7 +22,7 @@ export interface InjectionContext {
   readonly web?: WebLoad;
   /** the targets, at least one */
   readonly victims: readonly string[];
-  readonly planned: FaultDraw;
+  readonly scheduled: FaultDraw;
   /** aborts when the fault must end early */
   readonly signal: AbortSignal;
 }

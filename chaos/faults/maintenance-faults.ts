@@ -79,7 +79,7 @@ async function crashAtPoint(maintenance: Maintenance, strike: InjectionContext):
 
 /** Kills the replica just after the maintenance request is sent, and returns the details for the report. */
 async function killSoon(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
-  const delayMs = Math.round(strike.planned.pick * killDelayMsMax);
+  const delayMs = Math.round(strike.scheduled.pick * killDelayMsMax);
   let killed: Promise<void> | undefined;
   const kill = (): void => void (killed = sleep(delayMs).then(() => strike.cluster.kill(victimOf(strike))));
   const answer = await runAtVictim(maintenance, strike, kill).catch(() => undefined);
@@ -90,10 +90,10 @@ async function killSoon(maintenance: Maintenance, strike: InjectionContext): Pro
 const crashing =
   (maintenance: Maintenance): Inject =>
   async (strike) => {
-    const { cluster, planned } = strike;
+    const { cluster, scheduled } = strike;
     const victim = victimOf(strike);
     // older versions lack the fault points
-    const usesPoint = planned.strength < 0.5 && !cluster.runsOtherVersion(victim);
+    const usesPoint = scheduled.strength < 0.5 && !cluster.runsOtherVersion(victim);
     if (usesPoint) await arm(strike, victim, maintenance.point, 'panic');
     cluster.expectEnd(victim);
     return {

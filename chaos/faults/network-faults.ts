@@ -38,7 +38,7 @@ const onLinks =
   async (strike) => {
     const network = strike.cluster.network!; // always set: these faults need a cluster that `kuorum chaos` started
     const links = which(strike);
-    const delayMs = delayMsOf(strike.planned.strength);
+    const delayMs = delayMsOf(strike.scheduled.strength);
     const fault = { links, mode, delayMs };
     const active = activeFaults.get(network) ?? new Set<LinkFault>();
     activeFaults.set(network, active.add(fault));
@@ -56,7 +56,7 @@ const onLinks =
 const others = ({ cluster, victims }: InjectionContext): string[] => othersThan(cluster, victims);
 const otherReplicaOf = (strike: InjectionContext): string => {
   const candidates = others(strike);
-  return candidates[Math.floor(strike.planned.strength * candidates.length)] ?? victimOf(strike);
+  return candidates[Math.floor(strike.scheduled.strength * candidates.length)] ?? victimOf(strike);
 };
 
 const dropBothWays = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');

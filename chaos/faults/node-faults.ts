@@ -60,9 +60,9 @@ type Change = (strike: InjectionContext, node: string) => Promise<unknown>;
 const silencing =
   (detail: string, begin: Change, end: Change): Inject =>
   async (strike) => {
-    const { web, planned, signal } = strike;
+    const { web, scheduled, signal } = strike;
     const node = victimOf(strike);
-    const waits = planned.entry.durationMs === undefined;
+    const waits = scheduled.entry.durationMs === undefined;
     const linger = await followPods(strike, waits);
     await begin(strike, node);
     const heal = async (): Promise<string | undefined> => {

@@ -68,10 +68,10 @@ const times = (length: number, start: () => Promise<unknown>): Promise<unknown> 
   Promise.all(Array.from({ length }, (_, n) => sleep(n).then(start)));
 
 /** Floods both APIs. Afterwards every replica must soon answer quickly again. */
-export const overload: Inject = async ({ cluster, victims, planned }) => {
+export const overload: Inject = async ({ cluster, victims, scheduled }) => {
   const beforeMs = Math.max(...(await Promise.all(victims.map((name) => probeMs(cluster, name)))));
   if (beforeMs === Infinity) throw new NotNowError('writes already fail before the overload');
-  const endMs = systemClock.monotonicMs() + planned.durationMs;
+  const endMs = systemClock.monotonicMs() + scheduled.durationMs;
   const counts = { answered: 0, failed: 0 };
   const repeat = async (call: () => Promise<unknown>): Promise<void> => {
     while (systemClock.monotonicMs() < endMs) {
@@ -84,7 +84,7 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
       }
     }
   };
-  const place = cluster.place(victims[Math.floor(planned.pick * victims.length)]!);
+  const place = cluster.place(victims[Math.floor(scheduled.pick * victims.length)]!);
   await Promise.all([
     times(connections, () =>
       callMember(cluster.layout, place, (client) =>

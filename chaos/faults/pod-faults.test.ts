@@ -9,7 +9,7 @@ const contextOf = (answer: (name?: string) => Promise<unknown>): InjectionContex
     client: { resource: () => ({ get: answer, delete: answer }) },
     web: { pods: answer },
     victims: ['a', 'b'],
-    planned: { entry: {} },
+    scheduled: { entry: {} },
   }) as unknown as InjectionContext;
 
 const errors = [new ApiError(500, '', 'etcdserver: no leader'), new Error('connect ECONNREFUSED')];

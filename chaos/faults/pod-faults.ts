@@ -27,7 +27,7 @@ export async function runningPods(
     .map(({ metadata }) => metadata?.name ?? '');
 }
 
-const namespaceOf = ({ planned }: InjectionContext): string => planned.entry.namespace ?? 'default';
+const namespaceOf = ({ scheduled }: InjectionContext): string => scheduled.entry.namespace ?? 'default';
 
 export const killPods: Inject = async (strike) => {
   const resource = strike.client.resource(pods);

@@ -29,9 +29,9 @@ export const pause: Inject = async (strike) => {
 };
 
 export const changeVersion: Inject = async (strike) => {
-  const { cluster, planned } = strike;
+  const { cluster, scheduled } = strike;
   const victim = victimOf(strike);
-  const injected = await (planned.strength < 0.5 ? stop : kill)(strike);
+  const injected = await (scheduled.strength < 0.5 ? stop : kill)(strike);
   cluster.switchVersion(victim);
   return {
     ...injected,
@@ -42,10 +42,10 @@ export const changeVersion: Inject = async (strike) => {
 const startMsMax = 3000;
 
 /** Cuts the power of all victims at once. One time in three, cuts it again while they are restarting. */
-export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => {
+export const cutReplicaPower: Inject = async ({ cluster, victims, scheduled }) => {
   const cut = (): Promise<unknown> => Promise.all(victims.map((name) => cluster.cutPower(name)));
   const start = (): void => victims.forEach((name) => cluster.start(name));
-  const againMs = planned.strength < 1 / 3 ? Math.round(3 * planned.strength * startMsMax) : undefined;
+  const againMs = scheduled.strength < 1 / 3 ? Math.round(3 * scheduled.strength * startMsMax) : undefined;
   await cut();
   if (againMs !== undefined) {
     start();
@@ -86,9 +86,9 @@ export const replace: Inject = async (strike) => {
 const clockShiftsMs = [-3_600_000, 3_600_000, -10_000, 10_000, -1500, 1500, -86_400_000, 86_400_000];
 
 export const jumpClock: Inject = async (strike) => {
-  const { cluster, planned } = strike;
+  const { cluster, scheduled } = strike;
   const victim = victimOf(strike);
-  const shiftMs = clockShiftsMs[Math.floor(planned.strength * clockShiftsMs.length)]!;
+  const shiftMs = clockShiftsMs[Math.floor(scheduled.strength * clockShiftsMs.length)]!;
   cluster.shiftClock(victim, shiftMs);
   return {
     detail: `clock ${shiftMs > 0 ? '+' : ''}${shiftMs / 1000} s`,

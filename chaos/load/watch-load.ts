@@ -32,7 +32,7 @@ export class WatchLoadClient {
   #seen = 0;
   #at: number;
   #stopped = false;
-  /** set by `comeTo`, to keep the current watch open beyond its planned end */
+  /** set by `comeTo`, to keep the current watch open beyond its scheduled end */
   #stays = false;
   #open: { readonly watch: Watch; readonly stream: OpenWatch } | undefined;
   #cancel = (): void => {};

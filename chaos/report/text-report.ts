@@ -6,7 +6,7 @@ const percent = (share: number): string => `${(share * 100).toFixed(share > 0.99
 
 const apiNames = { etcd: 'etcd API', kubernetes: 'Kubernetes API' } as const;
 const withoutViolations: Partial<Record<RunResult['verdict'], string>> = {
-  incomplete: 'Some planned faults were not injected, so this run proves little.',
+  incomplete: 'Some scheduled faults were not injected, so this run proves little.',
   failed: 'The etcd and Kubernetes clients got no wrong answer, but a check below has failed.',
 };
 

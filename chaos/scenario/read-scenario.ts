@@ -7,7 +7,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { faultKindOf, faultNames, type FaultName } from '../faults/fault-table.ts';
-import type { FaultEntry } from '../faults/planned-fault.ts';
+import type { FaultEntry } from '../faults/scheduled-fault.ts';
 import type { TimeRange } from '../faults/fault-settings.ts';
 import { builtInScenarios } from './built-in.ts';
 import { workloadPattern, type Expectation, type Scenario, type SetUpStep } from './scenario.ts';
@@ -133,12 +133,12 @@ function expectationOf(item: YamlValue): Expectation {
 }
 
 const clusterKeys = ['replicas', 'nodes', 'runtime'] as const;
-const planKeys = ['order', 'duration', 'gap', 'leaderChance', 'overlapChance'] as const;
+const scheduleKeys = ['order', 'duration', 'gap', 'leaderChance', 'overlapChance'] as const;
 
 /** Reads the text of a scenario file. Errors have the form `file:line: reason`. */
 export function parseScenario(text: string, name: string, folder: string): Scenario {
   const root = YamlValue.parse(text, name, 'the scenario');
-  const fields = root.fields(['description', ...clusterKeys, ...planKeys, 'setup', 'faults', 'expect']);
+  const fields = root.fields(['description', ...clusterKeys, ...scheduleKeys, 'setup', 'faults', 'expect']);
   const isRandom = fields.order?.oneOf(['listed', 'random']) === 'random';
   if (!isRandom)
     refuseAll(

@@ -1,5 +1,5 @@
 import { faultKindOf, type Need } from '../faults/fault-table.ts';
-import type { FaultEntry } from '../faults/planned-fault.ts';
+import type { FaultEntry } from '../faults/scheduled-fault.ts';
 import type { Placed, TimeRange } from '../faults/fault-settings.ts';
 import { UserError } from '../../base/user-error.ts';
 import { builtInScenarios } from './built-in.ts';

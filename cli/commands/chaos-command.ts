@@ -19,7 +19,7 @@ export function registerChaosCommand(program: Command): void {
     )
     .option('--scenario <name>', 'a scenario file or a name below (default: failover if given a command, else mixed)')
     .option('--print', "print the scenario's file, as a template for your own")
-    .option('--dry-run', 'check the scenario and print the plan of its faults, without starting anything')
+    .option('--dry-run', 'check the scenario and print the schedule of its faults, without starting anything')
     .option(
       '--duration <time>',
       'time for faults, such as 30s or 1h; it never stops your command (default: 60s, or until the command or the list of faults ends)',

@@ -51,7 +51,7 @@ function replicasOf({ replicas }: ChaosFlags, scenario: Scenario): number {
 
 const numbered = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => `${prefix}-${i + 1}`);
 
-function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boolean) {
+function newClusterOptions(flags: ChaosFlags, scenario: Scenario, hasCommand: boolean) {
   const dir = flags.dataDir && resolve(flags.dataDir);
   if (dir && existsSync(dir) && readdirSync(dir).length > 0)
     refuse(`${dir} is not empty, and has no cluster. Name the folder of a running cluster, or an empty one`);
@@ -114,7 +114,7 @@ export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: 
   };
   const { offer, newCluster } = targetsExistingCluster(flags)
     ? { offer: offerOfRunning(flags, read, tell), newCluster: undefined }
-    : planNewCluster(flags, read, hasCommand);
+    : newClusterOptions(flags, read, hasCommand);
   const fitted = fitScenario(read, offer, tell);
   const replicas = offer.replicas.length;
   const time = duration ?? (durationMs === Infinity || chosenMs !== undefined ? undefined : '60s');

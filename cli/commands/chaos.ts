@@ -17,7 +17,7 @@ import { textReport } from '../../chaos/report/text-report.ts';
 import { junitReport, verdictText } from '../../chaos/report/verdict.ts';
 import { runChaos, type ChaosOutcome } from '../../chaos/run-chaos.ts';
 import { builtInScenarios } from '../../chaos/scenario/built-in.ts';
-import { planLines } from '../../chaos/scenario/fault-plan.ts';
+import { scheduleLines } from '../../chaos/scenario/schedule.ts';
 import { scenarioText } from '../../chaos/scenario/read-scenario.ts';
 import { hasFaultOf, hasNeed } from '../../chaos/scenario/scenario.ts';
 import { readableErrorText } from '../../cluster/process.ts';
@@ -130,7 +130,7 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
   await checkManifests(settings.scenario);
   if (!flags.dryRun) process.exit(await runWith(command, settings, flags));
   refuseFlags(flags, ['report', 'junit'], 'with --dry-run');
-  print([`The plan of ${settings.scenario.name} for --seed ${settings.seed}:`, ...planLines(settings)].join('\n'));
+  print([`The schedule of ${settings.scenario.name} for --seed ${settings.seed}:`, ...scheduleLines(settings)].join('\n'));
 }
 
 export const chaos = (command: readonly string[], flags: ChaosFlags): Promise<void> =>

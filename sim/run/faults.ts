@@ -1,21 +1,21 @@
 import type { CrashOptions, DiskOperation, Endpoint, SimDiskControl, SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { addMember, removeMember, replaceMember } from './member-changes.ts';
-import type { FaultName, PlannedFault } from './schedule.ts';
+import type { FaultName, ScheduledFault } from './schedule.ts';
 
 /** Begins a fault. Returns a function that ends it, or undefined if the fault has no target now. */
-export type Fault = (env: FaultEnv, planned: PlannedFault) => (() => void) | undefined;
+export type Fault = (env: FaultEnv, scheduled: ScheduledFault) => (() => void) | undefined;
 
 const nothing = (): void => {};
 
 const onMember =
   (
     which: (env: FaultEnv, pick: number) => SimMember | undefined,
-    begin: (env: FaultEnv, member: SimMember, planned: PlannedFault) => (() => void) | undefined,
+    begin: (env: FaultEnv, member: SimMember, scheduled: ScheduledFault) => (() => void) | undefined,
   ): Fault =>
-  (env, planned) => {
-    const member = which(env, planned.pick);
-    return member && begin(env, member, planned);
+  (env, scheduled) => {
+    const member = which(env, scheduled.pick);
+    return member && begin(env, member, scheduled);
   };
 
 const anyOf = (env: FaultEnv, pick: number): SimMember | undefined => env.any(pick);
@@ -23,11 +23,11 @@ const leaderOf = (env: FaultEnv, pick: number): SimMember | undefined => env.lea
 
 const onDisk = (
   which: typeof anyOf,
-  set: (disk: SimDiskControl, planned: PlannedFault) => void,
+  set: (disk: SimDiskControl, scheduled: ScheduledFault) => void,
   heal: (disk: SimDiskControl) => void,
 ): Fault =>
-  onMember(which, (_env, { disk }, planned) => {
-    set(disk, planned);
+  onMember(which, (_env, { disk }, scheduled) => {
+    set(disk, scheduled);
     return () => heal(disk);
   });
 
@@ -50,7 +50,7 @@ const all = (ends: readonly (() => void)[]): (() => void) => {
 /** The disk operations at which power can fail. `sync` is picked most often, because acknowledgements wait for it. */
 const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name', 'write'];
 
-/** How long a member stays down if its power fails after the planned end of the fault. */
+/** How long a member stays down if its power fails after the scheduled end of the fault. */
 const lateRestartMs = 500;
 
 /**
@@ -83,9 +83,9 @@ const crashInDiskOperation: Fault = onMember(
  * Partitions a member so that it falls behind and needs a snapshot. The next member to receive a snapshot loses power
  * while storing or restoring the snapshot. In half of the cases, that member's disk is also slowed down.
  */
-const crashAmidSnapshot: Fault = (env, planned) => {
-  const { pick, strength } = planned;
-  const heal = oneAlone(env, planned);
+const crashAmidSnapshot: Fault = (env, scheduled) => {
+  const { pick, strength } = scheduled;
+  const heal = oneAlone(env, scheduled);
   let isOver = false;
   let end = (): void => {};
   env.onSnapshotOffered((member) => {
@@ -101,15 +101,15 @@ const crashAmidSnapshot: Fault = (env, planned) => {
   };
 };
 
-function partition(groups: (members: SimMember[], env: FaultEnv, planned: PlannedFault) => SimMember[][]): Fault {
-  return (env, planned) => env.separate(groups(env.shuffled(planned.pick), env, planned));
+function partition(groups: (members: SimMember[], env: FaultEnv, scheduled: ScheduledFault) => SimMember[][]): Fault {
+  return (env, scheduled) => env.separate(groups(env.shuffled(scheduled.pick), env, scheduled));
 }
 
 const oneAlone = partition(([one, ...others]) => [[one!], others]);
 
-function oneWay(pairs: (env: FaultEnv, planned: PlannedFault) => readonly (readonly [Endpoint, Endpoint])[]): Fault {
-  return (env, planned) => {
-    const found = pairs(env, planned);
+function oneWay(pairs: (env: FaultEnv, scheduled: ScheduledFault) => readonly (readonly [Endpoint, Endpoint])[]): Fault {
+  return (env, scheduled) => {
+    const found = pairs(env, scheduled);
     return found.length === 0 ? undefined : env.block(found);
   };
 }
@@ -128,7 +128,7 @@ const leaderReset: Fault = (env, { pick }) => {
 };
 
 /** Returns the links to cut so that each member reaches only its neighbours in a ring. */
-function ring(env: FaultEnv, { pick }: PlannedFault): [Endpoint, Endpoint][] {
+function ring(env: FaultEnv, { pick }: ScheduledFault): [Endpoint, Endpoint][] {
   const members = env.shuffled(pick);
   const reach = Math.max(1, Math.floor((members.length - 1) / 4));
   const pairs: [Endpoint, Endpoint][] = [];
@@ -201,11 +201,11 @@ function bitFlip(match: RegExp): Fault {
 }
 
 /** Flips a bit in a received snapshot when the member starts to read it. Later is too late: the file is deleted. */
-const flipInSnapshot: Fault = (env, planned) => {
+const flipInSnapshot: Fault = (env, scheduled) => {
   env.onSnapshotOffered(({ disk }) =>
-    disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),
+    disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, scheduled) ?? nothing)),
   );
-  return oneAlone(env, planned);
+  return oneAlone(env, scheduled);
 };
 
 const transfer: Fault = (env, { pick }) => {
@@ -220,8 +220,8 @@ const transfer: Fault = (env, { pick }) => {
   return nothing;
 };
 
-const clock = (begin: (member: SimMember, planned: PlannedFault) => () => void): Fault =>
-  onMember(anyOf, (_env, member, planned) => begin(member, planned));
+const clock = (begin: (member: SimMember, scheduled: ScheduledFault) => () => void): Fault =>
+  onMember(anyOf, (_env, member, scheduled) => begin(member, scheduled));
 
 const jumpMsMax = 3_600_000;
 const driftPpmMax = 200_000;

@@ -1,27 +1,27 @@
 import type { FaultEnv } from './fault-env.ts';
 import { faults } from './faults.ts';
-import type { PlannedFault } from './schedule.ts';
+import type { ScheduledFault } from './schedule.ts';
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
 
 /** Describes a fault in one line, for traces and reports. */
-export const describeFault = ({ id, fault, atMs, untilMs }: PlannedFault): string =>
+export const describeFault = ({ id, fault, atMs, untilMs }: ScheduledFault): string =>
   `#${id} ${fault}, ${seconds(atMs)} to ${seconds(untilMs)}`;
 
 /** Begins and ends the faults of a schedule. */
 export class Nemesis {
   readonly #env: FaultEnv;
   /** the faults that were injected, in order; a fault that finds no target is skipped */
-  readonly happened: PlannedFault[] = [];
+  readonly happened: ScheduledFault[] = [];
   #over = false;
 
   constructor(env: FaultEnv) {
     this.#env = env;
   }
 
-  start(schedule: readonly PlannedFault[]): void {
+  start(schedule: readonly ScheduledFault[]): void {
     const { sim } = this.#env;
-    for (const planned of schedule) sim.after(planned.atMs - sim.nowMs, () => this.#begin(planned));
+    for (const scheduled of schedule) sim.after(scheduled.atMs - sim.nowMs, () => this.#begin(scheduled));
     this.#env.supervise();
   }
 
@@ -32,20 +32,20 @@ export class Nemesis {
     this.#env.healAll();
   }
 
-  #begin(planned: PlannedFault): void {
+  #begin(scheduled: ScheduledFault): void {
     if (this.#over) return;
     const { sim, stats } = this.#env;
-    const end = faults[planned.fault](this.#env, planned);
+    const end = faults[scheduled.fault](this.#env, scheduled);
     if (end === undefined) {
-      sim.trace('nemesis', () => `${describeFault(planned)}: no target`);
+      sim.trace('nemesis', () => `${describeFault(scheduled)}: no target`);
       return;
     }
-    sim.trace('nemesis', () => `${describeFault(planned)} begins`);
-    stats.fault(planned.fault);
-    this.happened.push(planned);
-    sim.after(planned.untilMs - sim.nowMs, () => {
+    sim.trace('nemesis', () => `${describeFault(scheduled)} begins`);
+    stats.fault(scheduled.fault);
+    this.happened.push(scheduled);
+    sim.after(scheduled.untilMs - sim.nowMs, () => {
       if (this.#over) return;
-      sim.trace('nemesis', () => `${describeFault(planned)} ends`);
+      sim.trace('nemesis', () => `${describeFault(scheduled)} ends`);
       end();
     });
   }

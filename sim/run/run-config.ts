@@ -2,8 +2,8 @@ import { seededRandom, type Random } from '../../base/random.ts';
 import { defaultSegmentBytes } from '../../raft/runtime/wal/wal.ts';
 import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import { defaultWeights, type Weights } from './requests.ts';
-import { drawSchedule, faultGroups, faultNames, faultPlans, limitConcurrentOutages } from './schedule.ts';
-import type { FaultGroup, FaultName, PlannedFault } from './schedule.ts';
+import { drawSchedule, faultGroups, faultNames, faultKinds, limitConcurrentOutages } from './schedule.ts';
+import type { FaultGroup, FaultName, ScheduledFault } from './schedule.ts';
 
 /** The configuration of a run, drawn from the seed. After a failure, shrink.ts seeks a smaller one that fails alike. */
 export interface RunConfig {
@@ -28,7 +28,7 @@ export interface RunConfig {
   readonly totalMs: number;
   /** the maximum error of a clock's rate; 0.2 means 20% fast or slow */
   readonly clockDriftMax: number;
-  readonly schedule: readonly PlannedFault[];
+  readonly schedule: readonly ScheduledFault[];
 }
 
 export interface RunOptions {
@@ -95,7 +95,7 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
 function drawFaults(random: Random): FaultName[] {
   const calm = random.next() < 0.03;
   const groups = new Set<FaultGroup>(faultGroups.filter(() => random.next() < 0.5));
-  return faultNames.filter((name) => !calm && groups.has(faultPlans[name].group) && random.next() < 0.7);
+  return faultNames.filter((name) => !calm && groups.has(faultKinds[name].group) && random.next() < 0.7);
 }
 
 /** Draws how often each kind of request is sent. Some seeds omit or favor certain kinds. */

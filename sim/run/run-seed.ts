@@ -10,7 +10,7 @@ import { checkConvergence, checkLeases, checkLiveness, livenessBounds } from './
 import { Nemesis } from './nemesis.ts';
 import { Recorder } from './recorder.ts';
 import type { RunConfig } from './run-config.ts';
-import type { PlannedFault } from './schedule.ts';
+import type { ScheduledFault } from './schedule.ts';
 import { RunStats, type Counts } from './stats.ts';
 import { WatcherClient } from './watcher.ts';
 import { WorkloadClient } from './workload.ts';
@@ -31,8 +31,8 @@ export interface RunResult {
   readonly counts: Counts;
   /** the run's counters (events, messages, revision and so on), joined; identical runs have the same fingerprint */
   readonly fingerprint: string;
-  /** the planned faults that found a target and were injected */
-  readonly happened: readonly PlannedFault[];
+  /** the scheduled faults that found a target and were injected */
+  readonly happened: readonly ScheduledFault[];
 }
 
 /**

@@ -1,10 +1,10 @@
 import type { Random } from '../../base/random.ts';
 
 /**
- * A planned fault with its time and its random numbers. The numbers are drawn in advance, so that removing other faults
+ * A scheduled fault with its time and its random numbers. The numbers are drawn in advance, so that removing other faults
  * from a schedule does not change this one.
  */
-export interface PlannedFault {
+export interface ScheduledFault {
   /** the fault's index in the original schedule, which identifies it */
   readonly id: number;
   readonly fault: FaultName;
@@ -16,7 +16,7 @@ export interface PlannedFault {
   readonly strength: number;
 }
 
-interface FaultPlan {
+interface FaultKind {
   readonly group: FaultGroup;
   readonly weight: number;
   /** the shortest and the longest duration */
@@ -42,7 +42,7 @@ const crash = { group: 'crashes', weight: 2, forMs: [10, 5000] } as const;
 const disk = { group: 'disks', weight: 2, forMs: [300, 6000] } as const;
 
 /** All faults, with their weights and durations. faults.ts implements them. */
-export const faultPlans = {
+export const faultKinds = {
   loss: network,
   drop: network,
   duplicate: network,
@@ -114,11 +114,11 @@ export const faultPlans = {
   'member added': { group: 'membership', weight: 2, forMs: [1, 1] },
   'member removed': { group: 'membership', weight: 2, forMs: [1, 1] },
   'member replaced': { group: 'membership', weight: 2, forMs: [1, 1] },
-} as const satisfies Readonly<Record<string, FaultPlan>>;
+} as const satisfies Readonly<Record<string, FaultKind>>;
 
-export type FaultName = keyof typeof faultPlans;
-export const faultNames = Object.keys(faultPlans) as FaultName[];
-export const faultGroups: readonly FaultGroup[] = [...new Set(faultNames.map((name) => faultPlans[name].group))];
+export type FaultName = keyof typeof faultKinds;
+export const faultNames = Object.keys(faultKinds) as FaultName[];
+export const faultGroups: readonly FaultGroup[] = [...new Set(faultNames.map((name) => faultKinds[name].group))];
 
 export interface ScheduleOptions {
   readonly faults: readonly FaultName[];
@@ -127,7 +127,7 @@ export interface ScheduleOptions {
   readonly endMs: number;
 }
 
-const plannedMax = 1000;
+const faultsMax = 1000;
 
 /** Groups of faults that make members unavailable. */
 const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'crashes', 'lag', 'pauses']);
@@ -136,10 +136,10 @@ const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'cra
  * Drops faults that would make too many members unavailable at once, because a cluster that makes no progress for most
  * of a run tests little. `spareable` is how many members may be unavailable.
  */
-export function limitConcurrentOutages(planned: readonly PlannedFault[], spareable: number): PlannedFault[] {
-  let away: PlannedFault[] = [];
-  return planned.filter((fault) => {
-    if (!outages.has(faultPlans[fault.fault].group)) return true;
+export function limitConcurrentOutages(scheduled: readonly ScheduledFault[], spareable: number): ScheduledFault[] {
+  let away: ScheduledFault[] = [];
+  return scheduled.filter((fault) => {
+    if (!outages.has(faultKinds[fault.fault].group)) return true;
     away = away.filter(({ untilMs }) => untilMs > fault.atMs);
     if (away.length >= spareable) return false;
     away.push(fault);
@@ -148,19 +148,19 @@ export function limitConcurrentOutages(planned: readonly PlannedFault[], spareab
 }
 
 /** Generates random faults that begin between `startMs` and `endMs`, sorted by time. */
-export function drawSchedule(random: Random, { faults, meanGapMs, startMs, endMs }: ScheduleOptions): PlannedFault[] {
-  const planned: PlannedFault[] = [];
-  const total = faults.reduce((sum, name) => sum + faultPlans[name].weight, 0);
+export function drawSchedule(random: Random, { faults, meanGapMs, startMs, endMs }: ScheduleOptions): ScheduledFault[] {
+  const scheduled: ScheduledFault[] = [];
+  const total = faults.reduce((sum, name) => sum + faultKinds[name].weight, 0);
   let atMs = startMs;
-  while (faults.length > 0 && planned.length < plannedMax) {
+  while (faults.length > 0 && scheduled.length < faultsMax) {
     atMs += -Math.log(1 - random.next()) * meanGapMs;
     if (atMs >= endMs) break;
     let left = random.next() * total;
-    const fault = faults.find((name) => (left -= faultPlans[name].weight) < 0) ?? faults[0]!;
-    const [least, most] = faultPlans[fault].forMs;
+    const fault = faults.find((name) => (left -= faultKinds[name].weight) < 0) ?? faults[0]!;
+    const [least, most] = faultKinds[fault].forMs;
     // squaring the random number favours short durations
     const untilMs = Math.min(endMs, atMs + least + (most - least) * random.next() ** 2);
-    planned.push({ id: planned.length, fault, atMs, untilMs, pick: random.next(), strength: random.next() });
+    scheduled.push({ id: scheduled.length, fault, atMs, untilMs, pick: random.next(), strength: random.next() });
   }
-  return planned;
+  return scheduled;
 }

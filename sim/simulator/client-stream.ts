@@ -95,7 +95,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
   }
 
   refuse(): void {
-    this.#forth.queue.plan(this.#forth.delayUs() + this.#back.delayUs(), undefined, () => this.#end(refused()));
+    this.#forth.queue.add(this.#forth.delayUs() + this.#back.delayUs(), undefined, () => this.#end(refused()));
   }
 
   open(server: SimServer, method: StreamMethod<unknown, unknown>, options: CallOptions): void {
@@ -121,7 +121,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
   send(request: Req): void {
     const { random, faults, queue } = this.#forth;
     if (chance(random, faults.breaks)) {
-      queue.plan(0, undefined, () => this.reset());
+      queue.add(0, undefined, () => this.reset());
       return;
     }
     const codec = this.#method?.request;
@@ -168,7 +168,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
   #downward(message: unknown): void {
     const { random, faults, queue } = this.#back;
     if (chance(random, faults.breaks)) {
-      queue.plan(0, undefined, () => this.reset());
+      queue.add(0, undefined, () => this.reset());
       return;
     }
     const codec = this.#method!.response;
@@ -185,7 +185,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
   #take(message: Res): void {
     if (this.#ended) return;
     const served = this.#served!;
-    this.#forth.queue.plan(this.#forth.delayUs(), this.#server!.life, () => served.taken());
+    this.#forth.queue.add(this.#forth.delayUs(), this.#server!.life, () => served.taken());
     this.#handlers.onMessage(message);
   }
 
@@ -199,10 +199,10 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
     const server = this.#server;
     if (served === undefined || server === undefined) return;
     const abort = (): void => {
-      if (this.#forth.blocked) this.#forth.queue.plan(1_000_000, server.life, abort);
+      if (this.#forth.blocked) this.#forth.queue.add(1_000_000, server.life, abort);
       else served.abort();
     };
-    this.#forth.queue.plan(this.#forth.delayUs(), server.life, abort);
+    this.#forth.queue.add(this.#forth.delayUs(), server.life, abort);
   }
 
   #end(error: CallError | undefined): void {

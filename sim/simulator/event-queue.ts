@@ -77,7 +77,7 @@ export class EventQueue {
   }
 
   /** Schedules an event. `delayUs` is rounded up; 0 means after all other immediate events. */
-  plan(delayUs: number, life: ProcessLifetime | undefined, action: () => void): SimEvent {
+  add(delayUs: number, life: ProcessLifetime | undefined, action: () => void): SimEvent {
     const event: SimEvent = { timeUs: 0, sequence: 0, action, life };
     this.again(event, delayUs);
     return event;

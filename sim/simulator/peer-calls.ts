@@ -20,19 +20,19 @@ export function peerCalls(network: SimNetwork, place: Place, life: ProcessLifeti
       }
       const forth = network.path(place, to);
       const back = network.path(to, place);
-      queue.plan(timeoutMs * 1000, life, () => reject(new GrpcError(grpcCode.deadlineExceeded, 'deadline exceeded')));
+      queue.add(timeoutMs * 1000, life, () => reject(new GrpcError(grpcCode.deadlineExceeded, 'deadline exceeded')));
       const answer = (settle: () => void): void => {
-        if (!back.blocked && !chance(back.random, back.faults.drop)) queue.plan(back.delayUs(), life, settle);
+        if (!back.blocked && !chance(back.random, back.faults.drop)) queue.add(back.delayUs(), life, settle);
       };
       if (forth.blocked || chance(forth.random, forth.faults.drop)) return;
-      queue.plan(forth.delayUs(), undefined, () => {
+      queue.add(forth.delayUs(), undefined, () => {
         const target = network.listening(to);
         const method = target?.methods.get(path);
         if (target === undefined || method?.kind !== 'unary') {
           answer(() => reject(unavailable(`${url} refuses the connection`)));
           return;
         }
-        queue.plan(0, target.life, () => {
+        queue.add(0, target.life, () => {
           carryOut(method, request, place).then(
             (result) => answer(() => resolve(result)),
             (error: Error) => answer(() => reject(error)),

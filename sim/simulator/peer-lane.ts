@@ -75,7 +75,7 @@ export class PeerLane {
     const { random, faults, queue } = link.forth;
     if (!link.isStalled && messageBytes(message) > faults.messageBytesMax) {
       link.isStalled = true;
-      queue.plan(stalledUs, undefined, () => link.connection.expire());
+      queue.add(stalledUs, undefined, () => link.connection.expire());
     }
     if (link.isStalled || chance(random, faults.drop)) return true;
     if (chance(random, faults.duplicate)) this.#deliverLate(link, message);
@@ -91,7 +91,7 @@ export class PeerLane {
     this.#frame = frame;
     this.#frameAtUs = queue.timeUs;
     // if the connection breaks here, earlier messages still arrive, but this one and later ones are lost
-    if (chance(random, faults.breaks)) queue.plan(0, undefined, () => link.connection.reset());
+    if (chance(random, faults.breaks)) queue.add(0, undefined, () => link.connection.reset());
     else link.stream.send(() => this.#deliver(link, frame));
     return true;
   }
@@ -111,10 +111,10 @@ export class PeerLane {
     const learn = (): void => {
       if (this.#link !== link) return;
       // the path is blocked, so only the keep-alive or TCP's next retransmission reveals that the peer has exited
-      if (back.blocked) back.queue.plan(retryUs, this.#own.life, learn);
+      if (back.blocked) back.queue.add(retryUs, this.#own.life, learn);
       else this.#break(link);
     };
-    back.queue.plan(back.delayUs(), this.#own.life, learn);
+    back.queue.add(back.delayUs(), this.#own.life, learn);
   }
 
   /** Called if the peer has restarted as a new process. The old connection breaks. */
@@ -132,11 +132,11 @@ export class PeerLane {
     if (to === undefined) return this.#connectFailed(this.#nextBackoffMs());
     const forth = network.path(from, to);
     const back = network.path(to, from);
-    forth.queue.plan(forth.delayUs() + back.delayUs(), life, () => {
+    forth.queue.add(forth.delayUs() + back.delayUs(), life, () => {
       if (this.#stopped) return;
       const target = network.listening(to);
       const silent = forth.blocked || back.blocked || target?.life.paused === true || network.isDark(to);
-      if (silent) forth.queue.plan(acceptTimeoutMs * 1000, life, () => this.#connectFailed(this.#nextBackoffMs()));
+      if (silent) forth.queue.add(acceptTimeoutMs * 1000, life, () => this.#connectFailed(this.#nextBackoffMs()));
       else if (target === undefined) this.#connectFailed(this.#nextBackoffMs());
       else if (!target.isMember(this.#own.clusterId, this.#peer.id)) this.#connectFailed(backoffRefusedMs);
       else if (target.hasRemoved(this.#own.id)) this.#removed();
@@ -164,12 +164,12 @@ export class PeerLane {
     if (this.#link !== link) return;
     this.#disconnect();
     const { queue } = link.forth;
-    queue.plan(0, this.#own.life, () => {
+    queue.add(0, this.#own.life, () => {
       if (this.#stopped) return;
       // The peer may still be there. Only a refused new connection shows that it is gone
       this.#inDoubt = true;
       this.#cancelVerdict();
-      this.#verdict = queue.plan(verdictMs * 1000, this.#own.life, () => this.#closed());
+      this.#verdict = queue.add(verdictMs * 1000, this.#own.life, () => this.#closed());
       this.#connect();
     });
   }
@@ -196,7 +196,7 @@ export class PeerLane {
   }
 
   #connectLater(delayMs: number): void {
-    this.#own.network.queue.plan(delayMs * 1000, this.#own.life, () => this.#connect());
+    this.#own.network.queue.add(delayMs * 1000, this.#own.life, () => this.#connect());
   }
 
   #nextBackoffMs(): number {
@@ -218,7 +218,7 @@ export class PeerLane {
     // this frame has arrived, so later messages of the same instant need a new frame
     if (frame === this.#frame) this.#frameAtUs = -1;
     if (link.target.hasRemoved(this.#own.id)) {
-      link.back.queue.plan(link.back.delayUs(), this.#own.life, () => {
+      link.back.queue.add(link.back.delayUs(), this.#own.life, () => {
         if (this.#link !== link) return;
         this.#disconnect();
         this.#removed();
@@ -231,7 +231,7 @@ export class PeerLane {
   /** Delivers a message after a random delay, so out of order. It arrives even if the connection breaks meanwhile. */
   #deliverLate({ forth, target }: Link, message: Message): void {
     const delayUs = forth.delayUs() + forth.random.next() * lateMsMax * 1000;
-    forth.queue.plan(delayUs, target.life, () => {
+    forth.queue.add(delayUs, target.life, () => {
       if (!forth.blocked) target.receive([message]);
     });
   }

@@ -38,7 +38,7 @@ class UnaryCall implements ServedCall {
     this.#server = server;
     this.#settle = settle;
     this.#context = new SimCallContext(String(forth.from), options.metadata);
-    this.#timer = this.#queue.plan((options.timeoutMs ?? defaultTimeoutMs) * 1000, undefined, () => this.#timeOut());
+    this.#timer = this.#queue.add((options.timeoutMs ?? defaultTimeoutMs) * 1000, undefined, () => this.#timeOut());
     server.calls.add(this);
   }
 
@@ -48,7 +48,7 @@ class UnaryCall implements ServedCall {
     // a message on a blocked path is lost, and the client's timeout ends the call
     if (forth.blocked || chance(forth.random, forth.faults.drop)) return;
     const copy = overWire(method.request, request);
-    this.#queue.plan(forth.delayUs(), this.#server.life, () => {
+    this.#queue.add(forth.delayUs(), this.#server.life, () => {
       if (this.#settled) return;
       this.#run(method, copy).then(
         (response) => this.#answer(() => this.#succeed(response)),
@@ -61,7 +61,7 @@ class UnaryCall implements ServedCall {
     this.#server.calls.delete(this);
     this.#context.abort();
     if (this.#back.blocked) return;
-    this.#queue.plan(this.#back.delayUs(), undefined, () => this.#fail(connectionLost()));
+    this.#queue.add(this.#back.delayUs(), undefined, () => this.#fail(connectionLost()));
   }
 
   async #run(method: UnaryMethod<unknown, unknown>, request: unknown): Promise<unknown> {
@@ -75,11 +75,11 @@ class UnaryCall implements ServedCall {
     const back = this.#back;
     if (chance(back.random, back.faults.breaks)) return this.#breakSoon(back);
     if (back.blocked || chance(back.random, back.faults.drop)) return;
-    this.#queue.plan(back.delayUs(), undefined, arrive);
+    this.#queue.add(back.delayUs(), undefined, arrive);
   }
 
   #breakSoon(path: SimPath): void {
-    this.#queue.plan(path.delayUs(), undefined, () => this.#fail(connectionLost()));
+    this.#queue.add(path.delayUs(), undefined, () => this.#fail(connectionLost()));
   }
 
   #succeed(response: unknown): void {
@@ -92,7 +92,7 @@ class UnaryCall implements ServedCall {
 
   #timeOut(): void {
     if (this.#forth.blocked) this.#context.abort();
-    else this.#queue.plan(this.#forth.delayUs(), this.#server.life, () => this.#context.abort());
+    else this.#queue.add(this.#forth.delayUs(), this.#server.life, () => this.#context.abort());
     this.#fail(timedOut());
   }
 
@@ -128,7 +128,7 @@ export class NetworkClient implements SimClient {
       const back = this.#network.path(place, this.name);
       const server = this.#servers.get(place);
       if (server === undefined || !server.open) {
-        this.#network.queue.plan(forth.delayUs() + back.delayUs(), undefined, () => reject(refused()));
+        this.#network.queue.add(forth.delayUs() + back.delayUs(), undefined, () => reject(refused()));
         return;
       }
       const found = server.method(pathOf(method));

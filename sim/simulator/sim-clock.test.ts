@@ -63,7 +63,7 @@ void t.test('soon() runs callbacks in order, even if event loop turns are slow',
   const { queue, clock, runTo } = machine(1000);
   const seen: number[] = [];
   for (let i = 0; i < 5; i++) clock.soon(() => void seen.push(i));
-  queue.plan(1, undefined, () => clock.soon(() => void seen.push(5)));
+  queue.add(1, undefined, () => clock.soon(() => void seen.push(5)));
   runTo(10);
   t.strictSame(seen, [0, 1, 2, 3, 4, 5]);
   t.end();

@@ -47,9 +47,9 @@ export class MachineClock implements SimClockControl {
     return {
       nowMs: () => Math.floor(this.#localUs() / 1000 + this.#wallOffsetMs),
       monotonicMs: () => this.#localUs() / 1000,
-      after: (delayMs, action) => cancellation(queue.plan(this.#globalUs(delayMs), life, action)),
+      after: (delayMs, action) => cancellation(queue.add(this.#globalUs(delayMs), life, action)),
       every: (periodMs, action) => {
-        const event: SimEvent = queue.plan(this.#globalUs(periodMs), life, () => {
+        const event: SimEvent = queue.add(this.#globalUs(periodMs), life, () => {
           // as with setInterval, the timer skips the periods that passed while the process was paused
           queue.again(event, this.#globalUs(periodMs));
           action();
@@ -59,7 +59,7 @@ export class MachineClock implements SimClockControl {
       soon: (action) => {
         // all callbacks that are scheduled before the next event loop turn run in that turn, in order
         if (turnUs <= queue.timeUs) turnUs = queue.timeUs + this.#turnDelayUs();
-        queue.plan(turnUs - queue.timeUs, life, action);
+        queue.add(turnUs - queue.timeUs, life, action);
       },
     };
   }

@@ -71,7 +71,7 @@ void t.test('a trap calls its callback once, during or right after the chosen di
     t.equal(sprung, 0, 'the first sync does not fire the trap');
     await run(files.syncDir('/d').then(() => (synced = true)));
     await run(files.syncDir('/d'));
-    await run(new Promise<void>((resolve) => void queue.plan(1_000_000, life, resolve)));
+    await run(new Promise<void>((resolve) => void queue.add(1_000_000, life, resolve)));
     t.equal(sprung, 1);
   }
   t.strictSame([...moments].sort(), ['after', 'during']);

@@ -125,7 +125,7 @@ export class SimDisk implements SimDiskControl {
     if (stuck) return;
     const held = this.#held;
     this.#held = [];
-    for (const action of held) this.#queue.plan(this.#latencyUs('write'), undefined, action);
+    for (const action of held) this.#queue.add(this.#latencyUs('write'), undefined, action);
   }
 
   setFull(full: boolean): void {
@@ -209,12 +209,12 @@ export class SimDisk implements SimDiskControl {
           return;
         }
         effect?.();
-        if (life.paused) this.#queue.plan(0, life, resolve);
+        if (life.paused) this.#queue.add(0, life, resolve);
         else resolve();
       };
       const takesUs = this.#latencyUs(operation);
       this.#maybeTriggerTrap(operation, takesUs);
-      this.#queue.plan(takesUs, undefined, done);
+      this.#queue.add(takesUs, undefined, done);
     });
   }
 
@@ -222,7 +222,7 @@ export class SimDisk implements SimDiskControl {
     const trap = this.#trap;
     if (trap?.operation !== operation || --trap.left > 0) return;
     this.#trap = undefined;
-    this.#queue.plan(Math.ceil(2 * takesUs * this.#random.next()), undefined, trap.action);
+    this.#queue.add(Math.ceil(2 * takesUs * this.#random.next()), undefined, trap.action);
   }
 
   /** Throws EIO with the configured probability. */

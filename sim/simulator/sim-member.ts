@@ -115,7 +115,7 @@ export class ClusterMember implements SimMember {
     const process = new ProcessLifetime(this.#sim.queue);
     this.#process = process;
     // start in a simulator event of its own, so that the start's promise callbacks all run before the next event
-    this.#sim.queue.plan(0, process, () => {
+    this.#sim.queue.add(0, process, () => {
       openMember(this.options, this.#platform(process)).then(
         (etcd) => this.#opened(process, etcd),
         (error: Error) => this.#failed(process, error),
@@ -139,7 +139,7 @@ export class ClusterMember implements SimMember {
     if (this.life !== 'running' || process === undefined) return;
     this.#sim.trace(this.name, () => 'stops');
     this.life = 'stopping';
-    this.#sim.queue.plan(0, process, () => {
+    this.#sim.queue.add(0, process, () => {
       this.etcd!.stop().then(
         () => this.#stopped(process),
         (error: Error) => this.#failed(process, error),

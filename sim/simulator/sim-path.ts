@@ -87,7 +87,7 @@ export class SimPath {
     const suspects = [...this.connections];
     if (suspects.length === 0) return;
     const afterMs = keepAliveMs[0] + this.#random.next() * keepAliveMs[1];
-    this.#queue.plan(afterMs * 1000, undefined, () => {
+    this.#queue.add(afterMs * 1000, undefined, () => {
       if (!stillDead()) return;
       for (const connection of suspects) if (this.connections.has(connection)) connection.expire();
     });
@@ -124,17 +124,17 @@ export class OrderedStream {
   send(arrive: () => void): void {
     if (this.#closed) return;
     if (this.path.blocked || this.#held.length > 0) this.#held.push(arrive);
-    else this.#plan(arrive, 0);
+    else this.#schedule(arrive, 0);
   }
 
   /** Delivers held messages after `delayMs`, unless the path is blocked again by then. */
   release(delayMs: number): void {
     if (this.#held.length === 0) return;
-    this.path.queue.plan(delayMs * 1000, undefined, () => {
+    this.path.queue.add(delayMs * 1000, undefined, () => {
       if (this.path.blocked || this.#closed) return;
       const held = this.#held;
       this.#held = [];
-      for (const arrive of held) this.#plan(arrive, 0);
+      for (const arrive of held) this.#schedule(arrive, 0);
     });
   }
 
@@ -145,10 +145,10 @@ export class OrderedStream {
     this.path.streams.delete(this);
   }
 
-  #plan(arrive: () => void, extraUs: number): void {
+  #schedule(arrive: () => void, extraUs: number): void {
     const { queue } = this.path;
     const atUs = Math.max(this.#lastUs, queue.timeUs + this.path.delayUs() + extraUs);
     this.#lastUs = atUs;
-    queue.plan(Math.max(1, atUs - queue.timeUs), this.#life, arrive);
+    queue.add(Math.max(1, atUs - queue.timeUs), this.#life, arrive);
   }
 }

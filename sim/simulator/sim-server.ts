@@ -39,7 +39,7 @@ export class SimServer implements GrpcServer {
     this.#closed = true;
     this.#onClosed();
     if (this.calls.size > 0 && graceMs > 0) {
-      await new Promise<void>((resolve) => this.#network.queue.plan(graceMs * 1000, this.life, resolve));
+      await new Promise<void>((resolve) => this.#network.queue.add(graceMs * 1000, this.life, resolve));
     }
     this.ended();
   }

@@ -64,7 +64,7 @@ export class SeededSimulator implements Simulator {
   }
 
   after(delayMs: number, action: () => void): () => void {
-    const event = this.queue.plan(delayMs * 1000, undefined, action);
+    const event = this.queue.add(delayMs * 1000, undefined, action);
     return () => {
       event.action = undefined;
     };

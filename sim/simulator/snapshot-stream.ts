@@ -93,7 +93,7 @@ class Transfer implements Connection {
     this.#forget();
     this.#cutReceiver();
     const { queue } = this.#network;
-    queue.plan(this.#back.delayUs(), this.#from.life, () => this.#settle(broken()));
+    queue.add(this.#back.delayUs(), this.#from.life, () => this.#settle(broken()));
   }
 
   #forget(): void {
@@ -104,7 +104,7 @@ class Transfer implements Connection {
   }
 
   #cutReceiver(): void {
-    this.#network.queue.plan(this.#forth.delayUs(), this.#to.life, () => {
+    this.#network.queue.add(this.#forth.delayUs(), this.#to.life, () => {
       this.#cut = broken();
       this.#wakeReceiver?.();
     });
@@ -113,7 +113,7 @@ class Transfer implements Connection {
   #answer(outcome: 'done' | Error): void {
     // a blocked path drops the response; the sender's keep-alive timeout then ends the stream
     if (this.#back.blocked) return;
-    this.#network.queue.plan(this.#back.delayUs(), this.#from.life, () => this.#settle(outcome));
+    this.#network.queue.add(this.#back.delayUs(), this.#from.life, () => this.#settle(outcome));
   }
 
   #settle(outcome: 'done' | Error): void {
@@ -124,7 +124,7 @@ class Transfer implements Connection {
   #senderWoken(): Promise<void> {
     return new Promise((resolve) => {
       const { queue } = this.#network;
-      const stall = queue.plan(stallMs * 1000, this.#from.life, () => this.#settle(new Error('the snapshot stalled')));
+      const stall = queue.add(stallMs * 1000, this.#from.life, () => this.#settle(new Error('the snapshot stalled')));
       this.#wakeSender = () => {
         stall.action = undefined;
         this.#wakeSender = undefined;
@@ -151,7 +151,7 @@ class Transfer implements Connection {
   }
 
   #credit(): void {
-    this.#network.queue.plan(this.#back.delayUs(), this.#from.life, () => {
+    this.#network.queue.add(this.#back.delayUs(), this.#from.life, () => {
       this.#taken++;
       this.#wakeSender?.();
     });
@@ -169,7 +169,7 @@ export async function sendSnapshot(
   const to = network.placeOf(urls[0] ?? '');
   const target = to === undefined ? undefined : network.listening(to);
   const forth = to === undefined ? undefined : network.path(from.place, to);
-  await new Promise<void>((resolve) => network.queue.plan(forth?.delayUs() ?? 1, from.life, resolve));
+  await new Promise<void>((resolve) => network.queue.add(forth?.delayUs() ?? 1, from.life, resolve));
   const reachable = target?.life.alive === true && !forth!.blocked && target.isMember(from.clusterId, id);
   if (!reachable) throw new Error(`member ${id} cannot be reached`);
   const transfer = new Transfer(network, from, target);

@@ -1,7 +1,7 @@
 import { seededRandom, type Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
-import type { FaultEntry, PlannedFault } from '../faults/planned-fault.ts';
+import type { FaultEntry, ScheduledFault } from '../faults/scheduled-fault.ts';
 import type { TimeRange } from '../faults/fault-settings.ts';
 import { secondsText } from '../waits.ts';
 import { type Scenario, requiredFaults } from './scenario.ts';
@@ -27,8 +27,8 @@ function* drawEntries(all: readonly FaultEntry[], random: Random): Generator<Fau
   }
 }
 
-/** Yields the faults of a scenario. Equal seeds give equal plans. */
-export function* planFaults(scenario: Scenario, replicas: number, random: Random): Generator<PlannedFault, void> {
+/** Yields the faults of a scenario. Equal seeds give equal schedules. */
+export function* drawSchedule(scenario: Scenario, replicas: number, random: Random): Generator<ScheduledFault, void> {
   let number = 0;
   for (const entry of scenario.isRandom ? drawEntries(scenario.faults, random) : scenario.faults) {
     yield {
@@ -57,7 +57,7 @@ const shownMax = 100;
  * Describes the faults that would fit into a run if the cluster recovered at once. Throws a UserError if a required
  * fault would not fit.
  */
-export function planLines(run: {
+export function scheduleLines(run: {
   scenario: Scenario;
   replicas: number;
   seed: number;
@@ -65,16 +65,16 @@ export function planLines(run: {
   clients?: object;
 }): string[] {
   const lines: string[] = [];
-  const unplanned = new Set(requiredFaults(run.scenario));
+  const unscheduled = new Set(requiredFaults(run.scenario));
   // only the built-in load clients need a warm-up and a cool-down; a user's command does not
   const startMs = run.clients === undefined ? 0 : warmUpMs;
   const untilMs = run.durationMs - startMs - (startMs > 0 && run.scenario.isRandom ? coolDownMs : 0);
   let endMs = 0;
-  for (const planned of planFaults(run.scenario, run.replicas, seededRandom(run.seed))) {
-    const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = planned;
+  for (const scheduled of drawSchedule(run.scenario, run.replicas, seededRandom(run.seed))) {
+    const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = scheduled;
     endMs = (entry.atMs ?? endMs + gapMs) + (overlaps ? 0 : durationMs);
     if (endMs > untilMs + (entry.atMs === undefined ? 0 : startMs)) break;
-    unplanned.delete(entry);
+    unscheduled.delete(entry);
     if (run.scenario.isRandom && number > shownMax) return [...lines, '   …'];
     const { hits } = faultKindOf(fault);
     const replica = prefersLeader || run.replicas === 1 ? 'leader' : 'follower';
@@ -86,7 +86,7 @@ export function planLines(run: {
     const length = waits ? ', until its pods have moved' : durationMs > 0 ? `, for ${secondsText(durationMs)}` : '';
     lines.push(`${String(number).padStart(4)}  ${fault} (${target}) ${start}${length}`);
   }
-  const problems = [...unplanned].map(({ place, fault }) => `${place}: ${fault} would never happen`);
+  const problems = [...unscheduled].map(({ place, fault }) => `${place}: ${fault} would never happen`);
   if (problems.length === 0) return lines;
   throw new UserError(
     `${problems.join('\n')}\nThe run ends after ${secondsText(run.durationMs)}. Give it a longer duration`,

@@ -5,7 +5,7 @@ export interface FaultEntry extends FaultSettings {
   readonly fault: FaultName;
 }
 
-export interface PlannedFault extends FaultDraw {
+export interface ScheduledFault extends FaultDraw {
   readonly fault: FaultName;
   readonly entry: FaultEntry;
 }
