@@ -8,12 +8,12 @@ export interface ShakeOptions {
   readonly env?: Readonly<Record<string, string>>;
   /**
    * The time limit for the whole test. The first fault-free run always finishes, even if it exceeds the limit. Default:
-   * no limit, so all fault plans run.
+   * no limit, so all test cases run.
    */
   readonly time?: string;
-  /** Runs only these plans (a plan injects one fault). Each item is a plan's id, or a prefix such as `crash:2`. */
+  /** Runs only these cases (a case injects one fault). Each item is a case's id, or a prefix such as `crash:2`. */
   readonly plans?: readonly string[];
-  /** The number of plans that run in parallel. */
+  /** The number of cases that run in parallel. */
   readonly jobs?: number;
   /** A file that lists the fields to ignore when a run's objects are compared with those of the fault-free runs. */
   readonly ignore?: string;
@@ -43,11 +43,11 @@ export interface ShakeFinding {
   readonly step: string;
   /** All differences from the runs without a fault. */
   readonly differences: readonly string[];
-  /** The ids of all plans with this symptom. The other fields describe the first of these plans. */
+  /** The ids of all cases with this symptom. The other fields describe the first of these cases. */
   readonly plans: readonly string[];
   /** The path of the run's recording, which `kuorum replay` opens. */
   readonly recording: string;
-  /** The command that repeats the plan. */
+  /** The command that repeats the case. */
   readonly repeat: string;
 }
 
@@ -60,19 +60,19 @@ export interface ShakePlan {
    */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
-   * How long the plan's first run took. Plans whose faults are in different steps can share a run, and its duration is
+   * How long the case's first run took. Cases whose faults are in different steps can share a run, and its duration is
    * then divided among them.
    */
   readonly durationMs: number;
   /**
-   * A difference that appeared in the plan's first run, if no time was left to confirm it with a second run. Set only
+   * A difference that appeared in the case's first run, if no time was left to confirm it with a second run. Set only
    * if the outcome is `not run`.
    */
   readonly unconfirmed?: string;
 }
 
 export interface ShakeResult {
-  /** The number of plans that did not run. If it is above 0, `findings` may be incomplete. */
+  /** The number of cases that did not run. If it is above 0, `findings` may be incomplete. */
   readonly notRun: number;
   /**
    * Problems that occur even when no fault is injected: failed requests, errors in the operator's output, steps without
@@ -80,7 +80,7 @@ export interface ShakeResult {
    */
   readonly warnings: readonly string[];
   readonly findings: readonly ShakeFinding[];
-  /** The plans, in the order in which they began. */
+  /** The cases, in the order in which they began. */
   readonly plans: readonly ShakePlan[];
   readonly durationMs: number;
 }

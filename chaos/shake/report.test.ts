@@ -12,20 +12,20 @@ const resultOf = (...plans: ShakePlan[]): ShakeResult => ({
   durationMs: 2000,
 });
 
-void t.test('a summary begins with the number of plans that did not run', async (t) => {
+void t.test('a summary begins with the number of cases that did not run', async (t) => {
   const lines = (...plans: ShakePlan[]): string[] => summary(resultOf(...plans)).split('\n');
-  const ran = '1 plan in 2 s, a median of 0.5 s each: 1 passed';
+  const ran = '1 case in 2 s, a median of 0.5 s each: 1 passed';
   t.strictSame(lines(passed), [ran, 'No findings.']);
-  t.strictSame(lines(passed, notRun), ['1 of 2 plans did not run.', ran, 'No findings in the other 1.']);
+  t.strictSame(lines(passed, notRun), ['1 of 2 cases did not run.', ran, 'No findings in the other 1.']);
   t.strictSame(lines({ ...notRun, unconfirmed: 'Secret a is gone' }), [
-    '1 of 1 plan did not run.',
-    'Nothing was tested: the run ended before any plan had a result.',
+    '1 of 1 case did not run.',
+    'Nothing was tested: the run ended before any case had a result.',
     'Seen once, but not confirmed before the end:',
     '  Secret a is gone (--plan down:1)',
   ]);
 });
 
-void t.test('the JUnit report begins with the plans that did not run, and includes the warnings', async (t) => {
+void t.test('the JUnit report begins with the cases that did not run, and includes the warnings', async (t) => {
   const text = junitReport({ ...resultOf(passed, notRun), warnings: ['a <warning>'] }, 'kuorum');
   t.match(text, /skipped="1".*name="notRun" value="1".*name="down:1".*name="crash:1".*a &\S+warning/s);
 });

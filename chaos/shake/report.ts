@@ -17,46 +17,46 @@ export function findingDetails({ step, differences, recording, repeat }: ShakeFi
   ];
 }
 
-/** Returns a sentence such as `93 of 125 plans did not run.` Undefined if all have run. */
+/** Returns a sentence such as `93 of 125 cases did not run.` Undefined if all have run. */
 function notRunText({ notRun, plans }: ShakeResult): string | undefined {
-  return notRun === 0 ? undefined : `${notRun} of ${counted(plans.length, 'plan')} did not run.`;
+  return notRun === 0 ? undefined : `${notRun} of ${counted(plans.length, 'case')} did not run.`;
 }
 
 function verdictText({ notRun, findings, plans }: ShakeResult): string {
   if (findings.length > 0) return `${counted(findings.length, 'finding')}${notRun > 0 ? ' so far' : ''}:`;
-  if (notRun === plans.length) return 'Nothing was tested: the run ended before any plan had a result.';
+  if (notRun === plans.length) return 'Nothing was tested: the run ended before any case had a result.';
   return notRun > 0 ? `No findings in the other ${plans.length - notRun}.` : 'No findings.';
 }
 
 export function summary(result: ShakeResult): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
-  const count = (outcome: ShakePlan['outcome']): number => plans.filter((plan) => plan.outcome === outcome).length;
-  const times = plans.flatMap((plan) => plan.durationMs || []).sort((a, b) => a - b);
+  const count = (outcome: ShakePlan['outcome']): number => plans.filter((each) => each.outcome === outcome).length;
+  const times = plans.flatMap((each) => each.durationMs || []).sort((a, b) => a - b);
   const outcomes = (['passed', 'failed', 'not reached'] as const).filter((one) => count(one) > 0);
   const median = `${((times[times.length >> 1] ?? 0) / 1000).toFixed(1)} s`;
-  const ran = `${counted(plans.length - notRun, 'plan')} in ${Math.round(durationMs / 1000)} s, a median of ${median} each`;
-  const unconfirmed = plans.filter((plan) => plan.unconfirmed !== undefined);
+  const ran = `${counted(plans.length - notRun, 'case')} in ${Math.round(durationMs / 1000)} s, a median of ${median} each`;
+  const unconfirmed = plans.filter((each) => each.unconfirmed !== undefined);
   return [
     notRunText(result),
     outcomes.length > 0 && `${ran}: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
     warnings.length > 0 && 'The runs without faults had warnings. Code that those runs did not reach is not tested.',
     verdictText(result),
-    ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
+    ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'case')})`),
     unconfirmed.length > 0 && 'Seen once, but not confirmed before the end:',
-    ...unconfirmed.slice(0, differencesMax).map((plan) => `  ${plan.unconfirmed} (--plan ${shellQuote(plan.id)})`),
+    ...unconfirmed.slice(0, differencesMax).map((each) => `  ${each.unconfirmed} (--plan ${shellQuote(each.id)})`),
   ]
     .filter(Boolean)
     .join('\n');
 }
 
-/** Returns JUnit XML with a test case per plan. Plans that did not run come first; a `notRun` property counts them. */
+/** Returns JUnit XML. Cases that did not run come first; a `notRun` property counts them. */
 export function junitReport(result: ShakeResult, program: string): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));
   const cases = ordered.map(({ id, text, outcome, durationMs: ms }) => {
     const finding = findings.find((one) => one.plans.includes(id));
     const body = finding
-      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this plan: ${finding.text}`, ...findingDetails(finding, program)].join('\n'))}</failure>`
+      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this case: ${finding.text}`, ...findingDetails(finding, program)].join('\n'))}</failure>`
       : outcome === 'passed'
         ? ''
         : `<skipped message="${outcome}"/>`;

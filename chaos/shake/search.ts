@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ShakeFinding, ShakePlan } from '../../library/shake-types.ts';
 import type { Ignored } from './judge/ignored.ts';
 import { nextTurn, type Turn } from './judge/order.ts';
-import { plansOf, type Plan } from './judge/plans.ts';
+import { casesOf, type TestCase } from './judge/cases.ts';
 import { referenceOf, describeUncomparedFields, type Reference } from './judge/reference.ts';
 import type { Timing } from './judge/step-end.ts';
 import { firstVerdicts, verdict } from './judge/verdict.ts';
@@ -17,15 +17,15 @@ import type { ExperimentOptions } from './testbed/experiment.ts';
 export interface SearchSettings {
   readonly scenario: Scenario;
   readonly timing: Timing;
-  /** plan ids or their prefixes; empty for all */
-  readonly plans: readonly string[];
+  /** case ids or their prefixes; empty for all */
+  readonly cases: readonly string[];
   readonly ignored: readonly Ignored[];
-  /** returns the file for a plan's recording */
-  readonly recordingOf: (plan: string) => string;
-  /** returns the command line with which the user can rerun a plan */
-  readonly repeatOf: (plan: string) => string;
+  /** returns the file for a case's recording */
+  readonly recordingOf: (id: string) => string;
+  /** returns the command line with which the user can rerun a case */
+  readonly repeatOf: (id: string) => string;
   readonly note: (text: string) => void;
-  readonly onPlan: (done: number, all: number, leftMs: number) => void;
+  readonly onProgress: (done: number, all: number, leftMs: number) => void;
   readonly onFinding: (finding: ShakeFinding) => void;
 }
 
@@ -50,32 +50,32 @@ const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom
 
 /**
  * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match, because
- * one id can be a prefix of another: if `ID` is the plan for a write's first occurrence, `ID:2` is the plan for its
+ * one id can be a prefix of another: if `ID` is the case for a write's first occurrence, `ID:2` is the case for its
  * second.
  */
-const matchesId = ({ id }: Plan, wanted: string): boolean =>
+const matchesId = ({ id }: TestCase, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
 /**
- * Runs the fault plans that were derived from the reference (the results of the clean, fault-free runs). judge/order.ts
- * decides the order of the plans, and judge/verdict.ts judges their results.
+ * Runs the test cases that were derived from the reference (the results of the clean, fault-free runs). judge/order.ts
+ * decides the order of the cases, and judge/verdict.ts judges their results.
  */
 export class Search {
   readonly #settings: SearchSettings;
   readonly #runExperiment: RunExperiment;
   readonly #clean: Run[];
-  readonly #possible: readonly Plan[];
-  /** the plans that the user has selected */
-  readonly #plans: readonly Plan[];
-  readonly #waiting: Set<Plan>;
+  readonly #possible: readonly TestCase[];
+  /** the cases that the user has selected */
+  readonly #cases: readonly TestCase[];
+  readonly #waiting: Set<TestCase>;
   readonly #turns: Turn[] = [];
   #reference: Reference;
   /** the findings, keyed by symptom */
   readonly #findings = new Map<string, ShakeFinding & { plans: string[] }>();
-  readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
+  readonly #outcomes = new Map<TestCase, Omit<ShakePlan, 'id' | 'text'>>();
   /** for each step, a run without faults that stops after that step and waits for late changes */
   readonly #observations = new Map<number, Promise<void>>();
-  /** for each symptom, a queue that reruns the plans with that symptom one at a time, to confirm their failures */
+  /** for each symptom, a queue that reruns the cases with that symptom one at a time, to confirm their failures */
   readonly #repetitions = new Map<string, Promise<void>>();
   /** the symptoms that disappear with a longer wait, each prefixed with its fault's type and a space */
   readonly #slow = new Set<string>();
@@ -91,50 +91,50 @@ export class Search {
     this.#runExperiment = runExperiment;
     this.#clean = clean;
     this.#reference = referenceOf(clean, settings.ignored);
-    this.#possible = plansOf(clean, settings.scenario.steps, this.#reference.naming);
-    const wanted = settings.plans;
-    this.#plans = this.#possible.filter((plan) => wanted.length === 0 || wanted.some((one) => matchesId(plan, one)));
-    this.#waiting = new Set(this.#plans);
+    this.#possible = casesOf(clean, settings.scenario.steps, this.#reference.naming);
+    const wanted = settings.cases;
+    this.#cases = this.#possible.filter((each) => wanted.length === 0 || wanted.some((one) => matchesId(each, one)));
+    this.#waiting = new Set(this.#cases);
   }
 
-  /** Ends the search, and returns its results. The plans are in the order in which they began. */
+  /** Ends the search, and returns its results. The cases are in the order in which they began. */
   end(): { findings: ShakeFinding[]; plans: ShakePlan[] } {
     this.#isOver = true;
     this.#keepEarlierFindings();
-    const ordered = new Set([...this.#turns.flatMap(({ plans }) => plans), ...this.#plans]);
-    const plans = [...ordered].map((plan): ShakePlan => {
-      const outcome = this.#outcomes.get(plan) ?? { outcome: 'not run', durationMs: 0 };
-      return { id: plan.id, text: plan.text, ...outcome };
+    const ordered = new Set([...this.#turns.flatMap(({ cases }) => cases), ...this.#cases]);
+    const plans = [...ordered].map((testCase): ShakePlan => {
+      const outcome = this.#outcomes.get(testCase) ?? { outcome: 'not run', durationMs: 0 };
+      return { id: testCase.id, text: testCase.text, ...outcome };
     });
     return { findings: structuredClone([...this.#findings.values()]), plans };
   }
 
-  /** Copies the earlier search's findings, except those whose plan this search has judged or whose symptom it found. */
+  /** Copies the earlier search's findings, except those whose case this search has judged or whose symptom it found. */
   #keepEarlierFindings(): void {
     if (this.#earlier === undefined) return;
     this.#earlier.#keepEarlierFindings();
     for (const [symptom, finding] of this.#earlier.#findings) {
-      const plan = this.#plans.find(({ id }) => id === finding.plans[0]);
-      if (plan === undefined || this.#findings.has(symptom)) continue;
-      const { outcome = 'not run', durationMs = 0 } = this.#outcomes.get(plan) ?? {};
+      const testCase = this.#cases.find(({ id }) => id === finding.plans[0]);
+      if (testCase === undefined || this.#findings.has(symptom)) continue;
+      const { outcome = 'not run', durationMs = 0 } = this.#outcomes.get(testCase) ?? {};
       if (outcome !== 'not run') continue;
-      this.#findings.set(symptom, { ...finding, plans: [plan.id] });
-      this.#outcomes.set(plan, { outcome: 'failed', durationMs });
+      this.#findings.set(symptom, { ...finding, plans: [testCase.id] });
+      this.#outcomes.set(testCase, { outcome: 'failed', durationMs });
     }
   }
 
-  /** Runs the plans, `jobs` at a time. `untilMs` does not stop them; it only caps the estimate of the time left. */
+  /** Runs the cases, `jobs` at a time. `untilMs` does not stop them; it only caps the estimate of the time left. */
   async run(jobs: number, untilMs: number): Promise<void> {
-    const { note, onPlan, plans: wanted } = this.#settings;
-    const unknown = wanted.find((one) => !this.#plans.some((plan) => matchesId(plan, one)));
+    const { note, onProgress, cases: wanted } = this.#settings;
+    const unknown = wanted.find((one) => !this.#cases.some((each) => matchesId(each, one)));
     if (unknown !== undefined) {
       const ids = this.#possible.map(({ id }) => id).sort();
-      throw new UserError([`there is no plan ${unknown}. The plans for these steps are:`, ...ids].join('\n  '));
+      throw new UserError([`there is no case ${unknown}. The cases for these steps are:`, ...ids].join('\n  '));
     }
-    const all = this.#plans.length;
+    const all = this.#cases.length;
     for (const line of describeUncomparedFields(this.#reference)) note(line);
     note(
-      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} in a run without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
+      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} in a run without faults; ${counted(all, 'case')}, ${Math.min(jobs, all)} at a time`,
     );
     const beganMs = systemClock.monotonicMs();
     const confirmations: Promise<void>[] = [];
@@ -146,7 +146,7 @@ export class Search {
         const done = this.#outcomes.size;
         const nowMs = systemClock.monotonicMs();
         const leftMs = Math.min(untilMs - nowMs, ((nowMs - beganMs) / done) * (all - done));
-        if (!this.#isOver) onPlan(done, all, Math.max(0, leftMs));
+        if (!this.#isOver) onProgress(done, all, Math.max(0, leftMs));
       }
     };
     const workers = Promise.all(Array.from({ length: jobs }, work));
@@ -162,64 +162,64 @@ export class Search {
   }
 
   /**
-   * Runs the next batch of plans (a "turn") together in one experiment. If a plan seems to have failed, it is repeated
+   * Runs the next batch of cases (a "turn") together in one experiment. If a case seems to have failed, it is repeated
    * for confirmation, in parallel with later turns.
    */
   async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
-    const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
-    const plans = nextTurn(waiting, this.#turns);
-    const turn = this.#turns.push({ plans }) - 1;
-    for (const plan of plans) this.#waiting.delete(plan);
-    const faults = plans.map(({ fault }) => fault);
+    const waiting = this.#cases.filter((each) => this.#waiting.has(each));
+    const cases = nextTurn(waiting, this.#turns);
+    const turn = this.#turns.push({ cases }) - 1;
+    for (const testCase of cases) this.#waiting.delete(testCase);
+    const faults = cases.map(({ fault }) => fault);
     const run = await this.#experiment({ faults });
     const verdicts = firstVerdicts(faults, run);
     const durationMs = Math.ceil(run.durationMs / verdicts.filter((one) => one !== 'undecided').length);
-    for (const [index, plan] of plans.entries()) {
+    for (const [index, testCase] of cases.entries()) {
       const outcome = verdicts[index]!;
-      if (outcome === 'undecided') this.#waiting.add(plan);
-      else if (outcome !== 'suspect') this.#outcomes.set(plan, { outcome, durationMs });
+      if (outcome === 'undecided') this.#waiting.add(testCase);
+      else if (outcome !== 'suspect') this.#outcomes.set(testCase, { outcome, durationMs });
       else {
         const mismatch = run.mismatch!;
-        this.#outcomes.set(plan, { outcome: 'not run', durationMs, unconfirmed: mismatch.differences[0]!.text });
-        this.#turns[turn] = { plans, suspect: { plan, isNew: !this.#repetitions.has(symptomOf(mismatch)) } };
-        onSuspect(this.#confirmInTurn(plan, mismatch));
+        this.#outcomes.set(testCase, { outcome: 'not run', durationMs, unconfirmed: mismatch.differences[0]!.text });
+        this.#turns[turn] = { cases, suspect: { testCase, isNew: !this.#repetitions.has(symptomOf(mismatch)) } };
+        onSuspect(this.#confirmInTurn(testCase, mismatch));
       }
     }
   }
 
-  #confirmInTurn(plan: Plan, mismatch: Mismatch): Promise<void> {
+  #confirmInTurn(testCase: TestCase, mismatch: Mismatch): Promise<void> {
     const earlier = this.#repetitions.get(symptomOf(mismatch)) ?? Promise.resolve();
-    const confirmation = earlier.then(() => this.#confirm(plan, mismatch));
+    const confirmation = earlier.then(() => this.#confirm(testCase, mismatch));
     this.#repetitions.set(symptomOf(mismatch), confirmation);
     return confirmation;
   }
 
-  /** Checks whether a plan that seemed to fail really does, by running it again unless its symptom is already known. */
-  async #confirm(plan: Plan, first: Mismatch): Promise<void> {
-    const sort = `${plan.fault.type} ${symptomOf(first)}`;
+  /** Checks whether a case that seemed to fail really does, by running it again unless its symptom is already known. */
+  async #confirm(testCase: TestCase, first: Mismatch): Promise<void> {
+    const sort = `${testCase.fault.type} ${symptomOf(first)}`;
     if (this.#isOver) return;
-    if (this.#findings.has(symptomOf(first))) return this.#fail(plan, first);
-    if (this.#slow.has(sort)) return this.#decide(plan, 'passed');
-    const run = await this.#repeat(plan, first);
+    if (this.#findings.has(symptomOf(first))) return this.#fail(testCase, first);
+    if (this.#slow.has(sort)) return this.#decide(testCase, 'passed');
+    const run = await this.#repeat(testCase, first);
     const outcome = verdict(run, this.#settings.timing.settleMs);
     const isNewFinding = outcome === 'failed' && !this.#findings.has(symptomOf(run.mismatch!));
-    if (!isNewFinding) rmSync(this.#settings.recordingOf(plan.id), { force: true });
+    if (!isNewFinding) rmSync(this.#settings.recordingOf(testCase.id), { force: true });
     if (outcome === 'slow') this.#slow.add(sort);
-    if (outcome === 'failed') this.#fail(plan, run.mismatch!);
-    else this.#decide(plan, outcome === 'slow' ? 'passed' : outcome);
+    if (outcome === 'failed') this.#fail(testCase, run.mismatch!);
+    else this.#decide(testCase, outcome === 'slow' ? 'passed' : outcome);
   }
 
   /**
-   * Runs a plan alone and with the long timeouts (`timeoutMs`, `retryTimeoutMs`), in parallel with a clean run that
+   * Runs a case alone and with the long timeouts (`timeoutMs`, `retryTimeoutMs`), in parallel with a clean run that
    * uses the same timeouts.
    */
-  async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
-    const recording = this.#settings.recordingOf(plan.id);
-    const repeat = (): Promise<Run> => this.#experiment({ faults: [plan.fault], isRepetition: true, recording }, true);
+  async #repeat(testCase: TestCase, first: Mismatch): Promise<Run> {
+    const recording = this.#settings.recordingOf(testCase.id);
+    const repeat = (): Promise<Run> => this.#experiment({ faults: [testCase.fault], isRepetition: true, recording }, true);
     const [run] = await Promise.all([repeat(), this.#observe(first)]);
     if (run.mismatch === undefined) return run;
     await this.#observe(run.mismatch);
-    // if a further clean run has shown the same symptom, the reference now allows that symptom, so run the plan again
+    // if a further clean run has shown the same symptom, the reference now allows that symptom, so run the case again
     return run.mismatch.differences.some(({ symptom }) => this.#byChance.has(symptom)) ? repeat() : run;
   }
 
@@ -240,29 +240,29 @@ export class Search {
     return running;
   }
 
-  /** Adds the plan to the finding that has the same symptom. If there is none, reports a new finding. */
-  #fail(plan: Plan, mismatch: Mismatch): void {
+  /** Adds the case to the finding that has the same symptom. If there is none, reports a new finding. */
+  #fail(testCase: TestCase, mismatch: Mismatch): void {
     const { scenario, recordingOf, repeatOf, onFinding } = this.#settings;
-    this.#decide(plan, 'failed');
+    this.#decide(testCase, 'failed');
     const known = this.#findings.get(symptomOf(mismatch));
     if (known !== undefined) {
-      known.plans.push(plan.id);
+      known.plans.push(testCase.id);
       return;
     }
     const differences = mismatch.differences.map(({ text }) => text);
     const finding = {
-      text: `${capitalized(plan.text)}, ${differences[0]}.`,
+      text: `${capitalized(testCase.text)}, ${differences[0]}.`,
       step: scenario.steps[mismatch.step - 1]?.name ?? "the operator's start",
       differences,
-      plans: [plan.id],
-      recording: recordingOf(plan.id),
-      repeat: repeatOf(plan.id),
+      plans: [testCase.id],
+      recording: recordingOf(testCase.id),
+      repeat: repeatOf(testCase.id),
     };
     this.#findings.set(symptomOf(mismatch), finding);
     if (!this.#isOver) onFinding(finding);
   }
 
-  #decide(plan: Plan, outcome: ShakePlan['outcome']): void {
-    this.#outcomes.set(plan, { outcome, durationMs: this.#outcomes.get(plan)!.durationMs });
+  #decide(testCase: TestCase, outcome: ShakePlan['outcome']): void {
+    this.#outcomes.set(testCase, { outcome, durationMs: this.#outcomes.get(testCase)!.durationMs });
   }
 }

@@ -1,4 +1,4 @@
-/** Runs a few fault plans of `kuorum shake`. shake.slow.test.ts runs all plans and tests more operators. */
+/** Runs a few test cases of `kuorum shake`. shake.slow.test.ts runs all cases and tests more operators. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -48,7 +48,7 @@ void t.test('shake() finds a wrong deletion after a stale read, even if the end 
   );
 });
 
-void t.test('shake() refuses an operator that does nothing, since every plan would pass', async (t) => {
+void t.test('shake() refuses an operator that does nothing, since every case would pass', async (t) => {
   await t.rejects(shakeOperator(t, 'idle'), /the operator changes nothing in any step/);
 });
 

@@ -17,7 +17,7 @@ function runOf(pauseMs: number, mismatch?: Run['mismatch']): Run {
   return { ...empty, steps: [step, step], watched, electsLeader: false, listens: false, injected: [0], mismatch };
 }
 
-/** The plan `missed:1` yields a finding. Then `down:1` reveals a late change, which restarts the search. */
+/** The case `missed:1` yields a finding. Then `down:1` reveals a late change, which restarts the search. */
 async function restarted(t: Test, second: 'is interrupted' | 'passes'): Promise<ShakeResult> {
   const folder = t.testdir();
   const interrupt = new AbortController();
@@ -33,22 +33,22 @@ async function restarted(t: Test, second: 'is interrupted' | 'passes'): Promise<
   const reported: string[] = [];
   const result = await shakeOn(Promise.resolve({ run, others: [] }), {
     scenario: await readScenario(testingFile('create'), undefined, nothing),
-    plans: ['missed:1', 'down:1'],
+    cases: ['missed:1', 'down:1'],
     timing: { settleMs: 1000, timeoutMs: 5000, retryTimeoutMs: 5000 },
     timeMs: Infinity,
     ignored: [],
     signal: interrupt.signal,
     recordingOf: () => join(folder, 'recording'),
-    repeatOf: (plan) => plan,
+    repeatOf: (id) => id,
     note: nothing,
-    onPlan: nothing,
+    onProgress: nothing,
     onFinding: ({ plans }) => reported.push(...plans),
   });
   t.strictSame(reported, ['missed:1']);
   return result;
 }
 
-void t.test('a finding survives a restart of the search if its plan does not run again', async (t) => {
+void t.test('a finding survives a restart of the search if its case does not run again', async (t) => {
   t.hasStrict(await restarted(t, 'is interrupted'), {
     notRun: 1,
     findings: [{ plans: ['missed:1'] }],
@@ -56,6 +56,6 @@ void t.test('a finding survives a restart of the search if its plan does not run
   });
 });
 
-void t.test('a finding is dropped if its plan passes with the longer settle time', async (t) => {
+void t.test('a finding is dropped if its case passes with the longer settle time', async (t) => {
   t.strictSame((await restarted(t, 'passes')).findings, []);
 });

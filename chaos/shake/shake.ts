@@ -51,11 +51,11 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   const { listens } = await run({ timing: { ...timing, settleMs: listenMs }, lastStep: 0 });
   const wrapper = listens ? ownNetwork() : [];
   if (wrapper !== undefined) return withOthers(wrapper);
-  note('the operator listens on a port, and `unshare --net` does not work here, so plans run one at a time');
+  note('the operator listens on a port, and `unshare --net` does not work here, so cases run one at a time');
   return { run, others: [] };
 }
 
-/** Learns the expected state from clean (fault-free) runs, then runs fault plans. Stops early on timeout or abort. */
+/** Learns the expected state from clean (fault-free) runs, then runs test cases. Stops early on timeout or abort. */
 export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettings): Promise<ShakeResult> {
   const { scenario, ignored, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();
@@ -72,7 +72,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
     // two clean runs reveal the fields that differ even without faults
     const running = [clean(), others.length > 0 ? Promise.race(others).then(clean) : clean()];
     const first = await Promise.race(running);
-    // derive plans from the first run, so that the report can list them if time runs out during the second run
+    // derive cases from the first run, so that the report can list them if time runs out during the second run
     search ??= new Search(settings, run, [first, first]);
     if (cancelTimer === undefined) {
       warnings = warningsOf([first], scenario.steps);
@@ -106,7 +106,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
     isOver = true;
     cancelTimer?.();
   }
-  if (search === undefined) throw new UserError('interrupted before the first plan');
+  if (search === undefined) throw new UserError('interrupted before the first case');
   const { findings, plans } = search.end();
   const notRun = plans.filter(({ outcome }) => outcome === 'not run').length;
   return { notRun, warnings, findings, plans, durationMs: Math.round(systemClock.monotonicMs() - beganMs) };

@@ -188,7 +188,7 @@ export function registerComponentCommands(program: Command): void {
     .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags, checkFlagNames));
   program
     .command('shake-rig', { hidden: true })
-    .description('run plans for `kuorum shake`, which sends them to this process')
+    .description('run test cases for `kuorum shake`, which sends them to this process')
     .action(async () => (await import('../../chaos/shake/testbed/serve-testbed.ts')).serveTestbed());
   program
     .command('try-node <families...>', { hidden: true })

@@ -12,13 +12,13 @@ export function registerShakeCommand(program: Command): void {
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
     )
-    .option('--time <time>', 'time limit, such as 5m; the most promising plans run first')
+    .option('--time <time>', 'time limit, such as 5m; the most promising cases run first')
     .option(
       '--plan <id>',
-      'run only this plan, or all plans with this prefix, such as crash or crash:2; may be repeated',
+      'run only this case, or all cases with this prefix, such as crash or crash:2; may be repeated',
       (id, ids?: readonly string[]) => [...(ids ?? []), id],
     )
-    .option('--jobs <n>', 'number of plans that run in parallel (default: the number of CPUs plus one, at most 8)')
+    .option('--jobs <n>', 'number of cases that run in parallel (default: the number of CPUs plus one, at most 8)')
     .option('--ignore <file>', 'file of fields not to compare, with lines such as "Database status.attempts"')
     .option(
       '--service-account <name>',

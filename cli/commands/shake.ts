@@ -48,11 +48,11 @@ const progressMs = 10_000;
 const progress = new ProgressLine();
 const { say } = progress;
 
-function progressLines(): ShakeSettings['onPlan'] {
+function progressLines(): ShakeSettings['onProgress'] {
   let printedMs = systemClock.monotonicMs();
   return (done, all, leftMs) => {
     const left = leftMs < 90_000 ? `${Math.ceil(leftMs / 1000)} s` : `${Math.round(leftMs / 60_000)} min`;
-    const line = pc.dim(`${done} of ${all} plans${done < all ? `, about ${left} left` : ''}`);
+    const line = pc.dim(`${done} of ${all} cases${done < all ? `, about ${left} left` : ''}`);
     if (progress.isShown) progress.draw(line);
     else if (systemClock.monotonicMs() - printedMs >= progressMs) {
       printedMs = systemClock.monotonicMs();
@@ -61,7 +61,7 @@ function progressLines(): ShakeSettings['onPlan'] {
   };
 }
 
-function repeatOf(command: readonly string[], flags: ShakeFlags, plan: string): string {
+function repeatOf(command: readonly string[], flags: ShakeFlags, id: string): string {
   const { steps, ignore, serviceAccount, controllers, patience } = flags;
   const settle = flags.settle === '4s' ? undefined : flags.settle;
   const given = Object.entries({
@@ -71,7 +71,7 @@ function repeatOf(command: readonly string[], flags: ShakeFlags, plan: string): 
     controllers,
     settle,
     patience,
-    plan,
+    plan: id,
   });
   const args = given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
   return [commandName(), ...['shake', ...args, '--', ...command].map(shellQuote)].join(' ');
@@ -96,12 +96,12 @@ async function settingsOf(
       timeoutMs: timeoutMs ?? timeoutMsDefault,
       retryTimeoutMs: timeoutMs ?? retryTimeoutMsDefault,
     },
-    plans: flags.plan ?? [],
+    cases: flags.plan ?? [],
     ignored: ignore === undefined ? [] : parseIgnored(yamlText(readFileSync(ignore)).split('\n'), ignore),
     scenario: await readScenario(flags.steps, flags.serviceAccount, note),
-    repeatOf: (plan) => repeatOf(command, flags, plan),
+    repeatOf: (id) => repeatOf(command, flags, id),
     note,
-    onPlan: progressLines(),
+    onProgress: progressLines(),
     onFinding: (finding) =>
       say(
         [
@@ -128,7 +128,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
   checkWritableFolder(folder);
   makeFolderSync(folder);
-  const recordingOf = (plan: string): string => join(folder, `${plan.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
+  const recordingOf = (id: string): string => join(folder, `${id.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
   const { steps, account } = settings.scenario;
   const rights = account === undefined ? 'full access' : `the permissions of the ServiceAccount ${account}`;
   settings.note(`${counted(steps.length, 'step')}; the operator has ${rights}. First it runs without faults`);

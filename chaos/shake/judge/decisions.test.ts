@@ -1,4 +1,4 @@
-/** Tests how `kuorum shake` decides when a step is over, which verdict a run gets, and which plans run next. */
+/** Tests how `kuorum shake` decides when a step is over, which verdict a run gets, and which cases run next. */
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Fault, Run, StepOutcome, Write } from '../run.ts';
@@ -6,7 +6,7 @@ import type { Step } from '../steps.ts';
 import { missedGoals } from './goal.ts';
 import { parseIgnored } from './ignored.ts';
 import { nextTurn, type Turn } from './order.ts';
-import type { Plan } from './plans.ts';
+import type { TestCase } from './cases.ts';
 import { isCleanStepOver, isFaultOver, isStepOver } from './step-end.ts';
 import type { CleanStepFacts, FaultFacts, StepFacts } from './step-end.ts';
 import { firstVerdicts, verdict } from './verdict.ts';
@@ -111,7 +111,7 @@ void t.test('firstVerdicts gives a verdict for each of several faults in one run
     t.equal(firstVerdicts([1, 2, 3].map(faultOf), { injected, mismatch: found }).join(', '), wanted, name);
 });
 
-void t.test('verdict judges the rerun of a plan whose fault was followed by a wrong state', async (t) => {
+void t.test('verdict judges the rerun of a case whose fault was followed by a wrong state', async (t) => {
   const cases: [injected: number[], Run['mismatch'], pauseMs: number, string][] = [
     [[0], mismatch, 5000, 'failed'],
     [[0], undefined, 3999, 'passed'],
@@ -123,7 +123,7 @@ void t.test('verdict judges the rerun of a plan whose fault was followed by a wr
     t.equal(verdict({ injected, mismatch: found, steps: [undefined, { pauseMs } as StepOutcome] }, 4000), wanted);
 });
 
-const planOf = (fault: Fault, index: number): Plan => ({
+const caseOf = (fault: Fault, index: number): TestCase => ({
   id: `${index}`,
   text: '',
   fault,
@@ -132,41 +132,41 @@ const planOf = (fault: Fault, index: number): Plan => ({
 });
 
 void t.test(
-  'nextTurn runs the top-ranked plan together with plans of the same fault type in other steps',
+  'nextTurn runs the top-ranked case together with cases of the same fault type in other steps',
   async (t) => {
-    const shared = (...faults: Fault[]): string[] => nextTurn(faults.map(planOf), []).map(({ id }) => id);
+    const shared = (...faults: Fault[]): string[] => nextTurn(faults.map(caseOf), []).map(({ id }) => id);
     t.strictSame(shared(down(2, 3), down(3), down(1, 2), down(1)), ['3', '0']);
     t.strictSame(shared(old(2), down(3), old(2), old(1), old(3)), ['3', '0', '2']);
   },
 );
 
-void t.test('nextTurn rotates through the fault types, and runs each plan once', async (t) => {
-  const plans = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(planOf);
+void t.test('nextTurn rotates through the fault types, and runs each case once', async (t) => {
+  const cases = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(caseOf);
   const turns: Turn[] = [];
-  for (let waiting = plans; waiting.length > 0;) {
+  for (let waiting = cases; waiting.length > 0;) {
     const turn = nextTurn(waiting, turns);
-    turns.push({ plans: turn });
-    waiting = waiting.filter((plan) => !turn.includes(plan));
+    turns.push({ cases: turn });
+    waiting = waiting.filter((testCase) => !turn.includes(testCase));
   }
-  const types = turns.slice(0, 5).map((turn) => turn.plans[0]!.fault.type);
+  const types = turns.slice(0, 5).map((turn) => turn.cases[0]!.fault.type);
   t.strictSame(types, ['old-state', 'crash', 'old-state', 'crash', 'down']);
-  t.equal(turns.flatMap((turn) => turn.plans).length, plans.length);
+  t.equal(turns.flatMap((turn) => turn.cases).length, cases.length);
 });
 
-void t.test('nextTurn changes the order of plans after a run has shown a symptom', async (t) => {
-  const found = planOf(crash(1), 0);
-  const near = (fault: Fault, index: number): Plan => ({ ...planOf(fault, index), subject: found.subject });
-  const next = (waiting: Plan[], isNew?: boolean): string | undefined => {
-    const suspect = isNew === undefined ? undefined : { plan: found, isNew };
-    return nextTurn(waiting, [{ plans: [found], suspect }])[0]?.id;
+void t.test('nextTurn changes the order of cases after a run has shown a symptom', async (t) => {
+  const found = caseOf(crash(1), 0);
+  const near = (fault: Fault, index: number): TestCase => ({ ...caseOf(fault, index), subject: found.subject });
+  const next = (waiting: TestCase[], isNew?: boolean): string | undefined => {
+    const suspect = isNew === undefined ? undefined : { testCase: found, isNew };
+    return nextTurn(waiting, [{ cases: [found], suspect }])[0]?.id;
   };
-  const missed = planOf({ type: 'missed', step: 1, lastStep: 1 }, 2);
-  t.equal(next([planOf(crash(1), 1), missed]), '2');
-  t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
-  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
-  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known symptom lowers that priority');
-  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other fault types on the same target run sooner');
-  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault type and target run later');
+  const missed = caseOf({ type: 'missed', step: 1, lastStep: 1 }, 2);
+  t.equal(next([caseOf(crash(1), 1), missed]), '2');
+  t.equal(next([caseOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
+  t.equal(next([caseOf(crash(1), 1), caseOf(down(1), 2)]), '1');
+  t.equal(next([caseOf(crash(1), 1), caseOf(down(1), 2)], false), '2', 'a known symptom lowers that priority');
+  t.equal(next([caseOf(down(1), 1), near(down(1), 2)], true), '2', 'other fault types on the same target run sooner');
+  t.equal(next([near(crash(1), 1), caseOf(crash(1), 2)], true), '2', 'the same fault type and target run later');
 });
 
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../client/types.ts';
 import type { OperatorAction, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
-import { plansOf } from './plans.ts';
+import { casesOf } from './cases.ts';
 import { differencesOf, referenceOf, describeUncomparedFields, type StepRange } from './reference.ts';
 import { isSignificant, namedOf, noNaming, stateOf } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
@@ -113,7 +113,7 @@ void t.test('unhealthy names pods that are not ready, and objects that are stuck
 });
 
 void t.test(
-  'plansOf plans conflict, old-state and second-leader faults only if they can affect the operator',
+  'casesOf yields conflict, old-state and second-leader faults only if they can affect the operator',
   async (t) => {
     const types = (isConditional: boolean, electsLeader: boolean, allowsOld: boolean): string[] => {
       const write: Write = {
@@ -130,8 +130,8 @@ void t.test(
         electsLeader,
         watched: [{ resource: 'shops', kind: 'Shop', allowsOld }],
       });
-      const plans = plansOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
-      return [...new Set(plans.map(({ fault }) => fault.type))].sort();
+      const cases = casesOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
+      return [...new Set(cases.map(({ fault }) => fault.type))].sort();
     };
     const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
     t.strictSame(types(false, false, false), always);
@@ -139,12 +139,12 @@ void t.test(
   },
 );
 
-void t.test('a crash plan’s text names the field that the preceding write changes', async (t) => {
+void t.test('a crash case’s text names the field that the preceding write changes', async (t) => {
   const patch = { ...namedOf(shop({})), step: 1, verb: 'patch', resource: 'shops', subresource: '' };
   const changes = [['metadata.finalizers'], ['status.observedGeneration', 'spec.size', 'spec.color']];
   const run = runOf([], { writes: changes.map((paths) => ({ ...patch, isConditional: false, paths })) });
   t.strictSame(
-    plansOf([run, run], [], noNaming).flatMap(({ fault, text }) => (fault.type === 'crash' ? [text] : [])),
+    casesOf([run, run], [], noNaming).flatMap(({ fault, text }) => (fault.type === 'crash' ? [text] : [])),
     [
       'after a crash that follows the patch of Shop a (metadata.finalizers)',
       'after a crash that follows the second patch of Shop a (spec.size, …)',
@@ -167,7 +167,7 @@ void t.test('describeUncomparedFields names the fields that differ between clean
 });
 
 void t.test(
-  'the top old-state plan replays the stale state in which the operator deleted an object that is needed later',
+  'the top old-state case replays the stale state in which the operator deleted an object that is needed later',
   async (t) => {
     const claim = object('PersistentVolumeClaim', 'data');
     const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));
@@ -178,7 +178,7 @@ void t.test(
       const run = runOf([], { steps: [start, ...outcomes], acts, watched });
       const objects = [{ apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } }];
       const steps = states.map(() => ({ name: '', action: 'apply' as const, objects }));
-      return plansOf([run, run], steps, noNaming).find(({ fault }) => fault.type === 'old-state')?.id;
+      return casesOf([run, run], steps, noNaming).find(({ fault }) => fault.type === 'old-state')?.id;
     };
     const whole = [shop({}), claim];
     t.equal(best(2, [2, whole], [2, []], [2, whole]), 'old-state:3:shop:2.1', 'delete and create again');

@@ -1,9 +1,9 @@
-/** Decides the verdict of each fault plan from the results of its runs. */
+/** Decides the verdict of each test case from the results of its runs. */
 import type { Fault, Run } from '../run.ts';
 
 /**
- * `suspect`: the state was wrong after this plan's fault, so the plan is repeated alone to confirm that. `undecided`:
- * another fault in the same run may have affected the result, so the plan must run again.
+ * `suspect`: the state was wrong after this case's fault, so the case is repeated alone to confirm that. `undecided`:
+ * another fault in the same run may have affected the result, so the case must run again.
  */
 export type FirstVerdict = 'passed' | 'not reached' | 'suspect' | 'undecided';
 
@@ -23,10 +23,10 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
   });
 }
 
-/** `slow`: the plan has passed, but the operator needed more time than the first run had allowed. */
+/** `slow`: the case has passed, but the operator needed more time than the first run had allowed. */
 export type Verdict = 'failed' | 'passed' | 'slow' | 'not reached';
 
-/** Judges the rerun of a suspect plan. The rerun had no other faults, and waited `timeoutMs` instead of `settleMs`. */
+/** Judges the rerun of a suspect case. The rerun had no other faults, and waited `timeoutMs` instead of `settleMs`. */
 export function verdict(
   { injected, mismatch, steps }: Pick<Run, 'injected' | 'mismatch' | 'steps'>,
   settleMs: number,

@@ -1,4 +1,4 @@
-import { writeId } from '../judge/plans.ts';
+import { writeId } from '../judge/cases.ts';
 import type { Naming } from '../judge/state.ts';
 import type { Fault, WriteFault } from '../run.ts';
 import type { History } from './history.ts';

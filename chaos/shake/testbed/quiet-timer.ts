@@ -57,13 +57,13 @@ export class QuietTimer {
 
   async tick(): Promise<void> {
     const beganMs = systemClock.monotonicMs();
-    const plannedMs = tickMsAfter(this.quietMs);
+    const intendedMs = tickMsAfter(this.quietMs);
     const withCluster = this.quietMs < clusterRestsMs;
-    await sleep(plannedMs);
+    await sleep(intendedMs);
     // if this process wakes late, let it read pending socket data before it counts the time as quiet
     await setImmediate();
-    // while the cluster may still be working, count only the planned time, even if the timer fired late
-    const tickMs = withCluster ? plannedMs : systemClock.monotonicMs() - beganMs;
+    // while the cluster may still be working, count only the intended time, even if the timer fired late
+    const tickMs = withCluster ? intendedMs : systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
     const before = this.#seen;
     const now = { changes: changes.length, ...this.#traffic.counts };

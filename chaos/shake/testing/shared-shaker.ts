@@ -12,7 +12,7 @@ import { stepsOf, testingFile } from './shake-operator.ts';
 const nothing = (): void => {};
 
 /** Returns a function like `shakeOperator`. To save time, operators with the same scenario share one cluster. */
-export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
+export function sharedShaker(t: Test): (operator: string, cases?: readonly string[]) => Promise<ShakeResult> {
   buildOnce();
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));
   const choice = join(folder, 'operator');
@@ -23,7 +23,7 @@ export function sharedShaker(t: Test): (operator: string, plans?: readonly strin
     for (const pool of pools.values()) await pool.close();
     rmSync(folder, { recursive: true, force: true });
   });
-  return async (operator, plans = []) => {
+  return async (operator, cases = []) => {
     const steps = stepsOf(operator);
     const scenario = await readScenario(steps, undefined, nothing);
     const pool = pools.get(steps) ?? new TestbedPool({ scenario, command, controllers: undefined }, nothing);
@@ -32,15 +32,15 @@ export function sharedShaker(t: Test): (operator: string, plans?: readonly strin
     writeFileSync(choice, `${operator}\n`);
     return shakeOn(Promise.resolve({ run: (experiment, isUrgent) => pool.run(experiment, isUrgent), others: [] }), {
       scenario,
-      plans,
+      cases,
       timing: { settleMs: 1000, timeoutMs: 2000, retryTimeoutMs: 2000 },
       timeMs: Infinity,
       ignored: [],
       signal: new AbortController().signal,
-      recordingOf: (plan) => join(folder, `${encodeURIComponent(plan)}.tgz`),
-      repeatOf: (plan) => plan,
+      recordingOf: (id) => join(folder, `${encodeURIComponent(id)}.tgz`),
+      repeatOf: (id) => id,
       note: nothing,
-      onPlan: nothing,
+      onProgress: nothing,
       onFinding: nothing,
     });
   };

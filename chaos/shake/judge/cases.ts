@@ -3,21 +3,21 @@ import type { Fault, PastState, Run, Watched, Write, WriteFault } from '../run.t
 import type { Step } from '../steps.ts';
 import { idOf, nameIn, namedOf, type Naming } from './state.ts';
 
-export interface Plan {
+export interface TestCase {
   /** the id to pass to `--plan`, such as `crash:1:create:secrets/default/shop` */
   readonly id: string;
   /** the description in reports, such as `after a crash that follows the creation of Secret shop` */
   readonly text: string;
   readonly fault: Fault;
-  /** its priority among the plans of its type. A lower rank is more likely to find a bug, and runs sooner */
+  /** its priority among the cases of its type. A lower rank is more likely to find a bug, and runs sooner */
   readonly rank: number;
-  /** the fault's target, such as `Secret shop`. Plans with the same subject tend to reach the same code */
+  /** the fault's target, such as `Secret shop`. Cases with the same subject tend to reach the same code */
   readonly subject: string;
 }
 
 /**
- * If a write is repeated, only this many of its occurrences get plans. Without this limit, an operator that keeps a
- * counter in its status would produce endless plans.
+ * If a write is repeated, only this many of its occurrences get cases. Without this limit, an operator that keeps a
+ * counter in its status would produce endless cases.
  */
 const occurrencesMax = 4;
 /** How many scenario steps an API server may lag behind. */
@@ -46,7 +46,7 @@ function writeText(write: Write, occurrence: number, naming: Naming): string {
   return `the ${words.join(' ')} of ${idOf(write, naming)}${fields}`;
 }
 
-function writePlans(run: Run, naming: Naming): Plan[] {
+function writeCases(run: Run, naming: Naming): TestCase[] {
   const counts = new Map<string, number>();
   const seen = new Set<string>();
   return run.writes.flatMap((write) => {
@@ -73,22 +73,22 @@ function writePlans(run: Run, naming: Naming): Plan[] {
 
 const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined => run.steps[step]?.turns[kind];
 
-function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
+function staleCases(run: Run, step: number, { objects }: Step): TestCase[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
-  return changed.flatMap(({ resource, kind }): Plan[] => {
+  return changed.flatMap(({ resource, kind }): TestCase[] => {
     // The cache normally lags from the start of the step. But if all of the step's objects have this kind, the operator
     // would see nothing of the step, so in that case the lag begins at the operator's first write.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its ${kind} cache lags behind`;
-    const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
+    const testCase = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
     return run.writes.some((write) => write.step === step)
-      ? [{ ...plan, fault: { type: 'stale', step, resource, isFromStart } }]
+      ? [{ ...testCase, fault: { type: 'stale', step, resource, isFromStart } }]
       : [];
   });
 }
 
 /**
- * Ranks a plan that restarts the operator with a stale cache, which shows the state at `moment`. The risk is that the
+ * Ranks a case that restarts the operator with a stale cache, which shows the state at `moment`. The risk is that the
  * operator repeats an old deletion, and so deletes an object that is needed now. A `moment` in or just before a step
  * with such a deletion therefore ranks first. Restarts late in the scenario rank before early ones, because more
  * objects can be lost by then.
@@ -108,9 +108,9 @@ function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | u
   return (isBeforeDeletion ? 0.25 : 2) + stepsLeft / 2;
 }
 
-function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: Naming): Plan[] {
+function oldStateCases(run: Run, step: number, steps: readonly Step[], naming: Naming): TestCase[] {
   const old = run.watched.filter(({ allowsOld }) => allowsOld);
-  const plan = (moment: PastState, of: Watched | undefined, delay: number): Plan => {
+  const testCase = (moment: PastState, of: Watched | undefined, delay: number): TestCase => {
     const name = steps[moment.step - 1]?.name;
     const when = name === undefined ? 'before the first step' : `${moment.turn ? 'during' : 'after'} ${name}`;
     return {
@@ -121,24 +121,24 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: N
       subject: `${of?.kind ?? 'all'} in step ${moment.step}`,
     };
   };
-  const plans: Plan[] = [];
+  const cases: TestCase[] = [];
   for (let then = step; then >= Math.max(0, step - lagStepsMax); then--) {
     const changed = old.filter((one) => then < step && turnsOf(run, then + 1, one) !== undefined);
-    if (changed.length > 1) plans.push(plan({ step: then }, undefined, 1));
+    if (changed.length > 1) cases.push(testCase({ step: then }, undefined, 1));
     for (const one of old) {
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
-        plans.push(plan({ step: then }, one, isOfSteps ? 0 : 3));
+        cases.push(testCase({ step: then }, one, isOfSteps ? 0 : 3));
       // a `turn` is a significant change (`Change.isTurn`). Skip the last turn, because the state after it is about the
       // same as at the end of the step
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
-      for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, turn / 8));
+      for (let turn = 1; turn <= turns; turn++) cases.push(testCase({ step: then, turn }, one, turn / 8));
     }
   }
-  return plans;
+  return cases;
 }
 
-function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
+function missedCases(run: Run, step: number, steps: readonly Step[]): TestCase[] {
   const types = run.watched.length > 0 ? (['missed', 'down'] as const) : (['down'] as const);
   return [step + 1, step]
     .filter((lastStep) => lastStep <= steps.length)
@@ -158,17 +158,17 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
     });
 }
 
-/** Derives plans from fault-free ("clean") runs: one for each fault that Kubernetes could cause, sorted by rank. */
-export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Naming): Plan[] {
+/** Derives cases from fault-free ("clean") runs: one for each fault that Kubernetes could cause, sorted by rank. */
+export function casesOf(runs: readonly Run[], steps: readonly Step[], naming: Naming): TestCase[] {
   const all = runs.flatMap((run) => [
-    ...writePlans(run, naming),
+    ...writeCases(run, naming),
     ...steps.flatMap((step, index) => [
-      ...oldStatePlans(run, index + 1, steps, naming),
-      ...missedPlans(run, index + 1, steps),
-      ...stalePlans(run, index + 1, step),
+      ...oldStateCases(run, index + 1, steps, naming),
+      ...missedCases(run, index + 1, steps),
+      ...staleCases(run, index + 1, step),
     ]),
   ]);
-  // rank a plan last if only some clean runs yield it, because its target write may not happen when the plan is run
+  // rank a case last if only some clean runs yield it, because its target write may not happen when the case is run
   return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);
