@@ -5,9 +5,10 @@ import { linkedAbort } from '../../base/abort.ts';
 import { sleep } from '../../base/clock.ts';
 import { startError } from '../../base/system/check-command.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
+import { descendantsOf } from '../cluster/process-tree.ts';
 import type { Run } from '../run.ts';
 import { secondsText, until } from '../waits.ts';
+import { signalAll } from '../../base/system/signal-all.ts';
 
 export interface ProgramOptions {
   readonly env: NodeJS.ProcessEnv;

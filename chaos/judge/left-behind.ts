@@ -3,22 +3,16 @@ import { join } from 'node:path';
 import { namespacesOf } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { isBelow, mountsIn } from '../../node/namespaces/machine-mounts.ts';
-
-const textOf = (read: () => string): string => {
-  try {
-    return read();
-  } catch {
-    return ''; // the process has ended, or belongs to another user
-  }
-};
+import { orEmptyList } from '../../base/system/proc-files.ts';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 
 /** Finds the processes, mounts and cgroups that a stopped cluster has left on this machine, and describes each. */
 export function findLeakedResources(layout: Layout): string[] {
   const { dataDir } = layout;
   const processes = readdirSync('/proc').filter((pid) => {
     if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false;
-    const args = textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1')).split('\0');
-    const folder = textOf(() => readlinkSync(`/proc/${pid}/cwd`));
+    const args = textOrEmpty(`/proc/${pid}/cmdline`).split('\0');
+    const [folder = ''] = orEmptyList(() => [readlinkSync(`/proc/${pid}/cwd`)]);
     return `${folder}/`.startsWith(`${dataDir}/`) || args.includes(layout.runDir);
   });
   const mounts = mountsIn(readFileSync('/proc/self/mountinfo', 'utf8')).filter(({ path }) => isBelow(path, dataDir));

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { isSameFile } from '../../base/files/same-file.ts';
+import { listeningSockets, openFilesOf } from '../../base/system/proc-files.ts';
 
 export interface PortOwner {
   readonly pid: number;
@@ -9,37 +10,7 @@ export interface PortOwner {
   readonly cluster?: string;
 }
 
-const listening = '0A';
-
-/** Returns the inode of the listening socket (proc(5), /proc/net/tcp). Undefined if none is found. */
-function inodeOf(port: number): string | undefined {
-  const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    try {
-      for (const line of readFileSync(table, 'latin1').split('\n').slice(1)) {
-        const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/);
-        if (local.endsWith(wanted) && state === listening) return inode;
-      }
-    } catch {
-      continue;
-    }
-  }
-  return undefined;
-}
-
-const holds = (pid: string, socket: string): boolean => {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).some((fd) => {
-      try {
-        return readlinkSync(`/proc/${pid}/fd/${fd}`) === socket;
-      } catch {
-        return false; // the file was just closed
-      }
-    });
-  } catch {
-    return false; // the process belongs to another user, or has ended
-  }
-};
+const allPids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);
 
 /** Derives a component's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
 function clusterOf(pid: number): string | undefined {
@@ -69,7 +40,7 @@ function describe(pid: number): PortOwner {
 /** Searches all processes for the components of a cluster, and returns their pids by name. Needs /proc. */
 export function componentPids(dataDir: string): Map<string, number> {
   const pids = new Map<string, number>();
-  for (const pid of readdirSync('/proc').map(Number).filter(Boolean)) {
+  for (const pid of allPids()) {
     try {
       const cluster = clusterOf(pid);
       const owner = cluster !== undefined && isSameFile(cluster, dataDir) ? describe(pid) : undefined;
@@ -99,10 +70,9 @@ function askLsof(port: number): PortOwner | undefined {
 export function portOwner(port: number): PortOwner | undefined {
   try {
     if (process.platform !== 'linux') return askLsof(port);
-    const inode = inodeOf(port);
-    if (inode === undefined) return undefined;
-    const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && holds(name, `socket:[${inode}]`));
-    return pid === undefined ? undefined : describe(Number(pid));
+    const socket = listeningSockets().find((each) => each.port === port);
+    const pid = socket && allPids().find((each) => openFilesOf(each).includes(socket.file));
+    return pid === undefined ? undefined : describe(pid);
   } catch {
     return undefined;
   }

@@ -22,6 +22,7 @@ import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/system/own-program.ts';
+import { signalAll } from '../../base/system/signal-all.ts';
 
 /**
  * The record of a component's process in <data-dir>/run. Commands find the process by this file, so no supervisor is
@@ -344,21 +345,13 @@ export async function untilGone(pid: number): Promise<void> {
 /** Sends SIGTERM to the components, and SIGKILL after `graceMs`. It resumes paused ones, so that they can exit. */
 export async function stopProcesses(layout: Layout, components: readonly string[], graceMs: number): Promise<void> {
   const alive = (): ComponentState[] => components.map((c) => stateOf(layout, c)).filter((c) => c.pid !== undefined);
-  const send = (states: ComponentState[], signal: NodeJS.Signals): void => {
-    for (const { pid } of states) {
-      try {
-        if (pid !== undefined) process.kill(pid, signal);
-      } catch {
-        // the process has just ended
-      }
-    }
-  };
+  const pids = (): number[] => alive().map(({ pid }) => pid!);
   for (const component of components) endRestarts(layout, component);
   for (const { component } of alive()) noteEnd(layout, component, { isStopping: true });
-  send(alive(), 'SIGTERM');
-  send(alive(), 'SIGCONT');
+  signalAll(pids(), 'SIGTERM');
+  signalAll(pids(), 'SIGCONT');
   await pollUntil(() => alive().length === 0, graceMs, 25);
-  send(alive(), 'SIGKILL');
+  signalAll(pids(), 'SIGKILL');
   while (alive().length > 0) await sleep(25);
   for (const component of components) forgetRun(layout, component);
 }

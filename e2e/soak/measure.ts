@@ -6,27 +6,19 @@ import { Cluster } from '../../cluster/cluster.ts';
 import type { LocalCluster } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import type { Figure } from './growth.ts';
+import { orEmptyList } from '../../base/system/proc-files.ts';
 
 const megabyte = 1024 * 1024;
-
-/** Returns [] if `read` throws, because files and processes may vanish while we read them. */
-function unlessGone<T>(read: () => T[]): T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
-}
 
 /**
  * Returns the bytes on disk of each file and folder.
  * Skips the logs of deleted pods, because nodes keep them for an hour on purpose.
  */
 const sizesIn = (folder: string): number[] =>
-  unlessGone(() => readdirSync(folder, { withFileTypes: true })).flatMap((entry) => {
+  orEmptyList(() => readdirSync(folder, { withFileTypes: true })).flatMap((entry) => {
     const path = join(folder, entry.name);
     if (path.endsWith('/logs/deleted')) return [];
-    return [...unlessGone(() => [lstatSync(path).blocks * 512]), ...(entry.isDirectory() ? sizesIn(path) : [])];
+    return [...orEmptyList(() => [lstatSync(path).blocks * 512]), ...(entry.isDirectory() ? sizesIn(path) : [])];
   });
 
 const treeSize = (pid: number): number => childrenOf(pid).reduce((sum, child) => sum + treeSize(child), 1);

@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { descendantsOf, signalAll } from '../../cluster/process-tree.ts';
+import { descendantsOf } from '../../cluster/process-tree.ts';
+import { signalAll } from '../../../base/system/signal-all.ts';
 
 export interface OperatorOptions {
   readonly command: readonly string[];
