@@ -24,7 +24,7 @@ export { exportVariablesIn } from './processes/export-variables.ts';
 export { keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';
 export { damageIn, healingText, healingsOf, isRejoining } from './members/damage.ts';
-export { damageOf, everStarted, lostReplicas, noteStarted } from './members/lost-replicas.ts';
+export { damageOf, everStarted, lostReplicas, noteStarted, replicasToHeal } from './members/lost-replicas.ts';
 export { missingMajority } from './members/majority.ts';
 export { refuseRemovedReplica, replicaRoles, votersOf } from './members/replica-roles.ts';
 export { keepCopy } from './members/set-aside.ts';
@@ -37,14 +37,11 @@ export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';
 export { hasLostContext, hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';
 export { readCertificate, readPair, readPkiFile, unusableFileOf } from './state/pki/pem-files.ts';
 export type { Plan } from './plan/plan.ts';
-export { replicasToHeal } from './members/lost-replicas.ts';
-export type { MemberRequest } from './plan/plan-members.ts';
 export { changeMembers, healReplicas, performSteps, planMemberRequest, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';
 export { type Step, stepText } from './plan/steps/steps.ts';
 export { type UpOptions, folderToStart, onWantedPorts, originAfterScale, wantedFor } from './plan/wanted.ts';
 export { isInFleet } from './processes/fleet.ts';
-export { onFreePorts } from './processes/free-port.ts';
 export { knownComponent, ownComponents } from './processes/own-components.ts';
 export {
   type RunState,

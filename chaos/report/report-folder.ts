@@ -1,10 +1,11 @@
 /** The files in the folder of `--report`. */
-import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { History } from '../../check/history.ts';
 import { htmlReport } from './html-report.ts';
 import { hasFigures, type ChaosResult } from './run-result.ts';
 import { timelineSvg } from './timeline-svg.ts';
+import { maybeReadJson } from '../../base/files/read-json.ts';
 
 export const reportFiles = ['report.html', 'report.json', 'timeline.svg', 'history.json', 'recording.tgz'];
 
@@ -38,12 +39,7 @@ function writeHistory(path: string, history: History): void {
 
 /** Removes the files that an earlier run wrote, going by its report.json. The folder may also hold the user's files. */
 export function removeReport(dir: string): void {
-  let old: Partial<ChaosResult> | null;
-  try {
-    old = JSON.parse(readFileSync(join(dir, 'report.json'), 'utf8')) as typeof old;
-  } catch {
-    return; // the folder has no report of ours
-  }
+  const old = maybeReadJson(join(dir, 'report.json')) as Partial<ChaosResult> | undefined;
   if (old?.seed === undefined) return;
   const names = [
     old.checked && 'timeline.svg',

@@ -1,5 +1,6 @@
 import { rfc3339 } from '../../base/clock.ts';
 import { type Survivor, bestSurvivor } from '../../store/etcd/member/member.ts';
+import { counted } from '../../base/text/counted.ts';
 
 /** The result of reading a member's data directory. */
 export interface Finding {
@@ -17,7 +18,6 @@ export interface SurvivorChoice {
 }
 
 const quorumOf = (count: number): number => Math.floor(count / 2) + 1;
-const plural = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;
 
 /** Returns `entry 7` or `entries 7 to 9`. */
 const span = (what: [string, string], from: number, to: number): string =>
@@ -66,7 +66,7 @@ function losses(base: Survivor, baseName: string, left: ReadonlySet<string>): st
     `What may be lost: writes after revision ${commitRevision} (log entry ${commit}) that only ${named(gone) || 'the other members'} received.`,
     '  It is unknown how many such writes exist. All earlier writes are safe.',
     ...tail,
-    `What happens next: ${baseName} becomes the only member of the cluster, which had ${plural(confState.voters.length, 'voter')}.`,
+    `What happens next: ${baseName} becomes the only member of the cluster, which had ${counted(confState.voters.length, 'voter')}.`,
     `  Permanently removed, and refused if they ever start again: ${named(others)}.`,
   ];
 }
@@ -97,7 +97,7 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   if (base === undefined) return { base, report: [...found, 'No member has usable data. Restore a backup instead.'] };
   const working = workingCluster(all.filter(({ isRejected }) => !isRejected));
   if (working !== undefined) {
-    const voters = plural(working.confState.voters.length, 'voter');
+    const voters = counted(working.confState.voters.length, 'voter');
     const text = `A quorum of the ${voters} survives, so no data is lost and no recovery is needed. Start these members.`;
     return { base: undefined, report: [...found, text, ...foreignMemberLines(working, findings)] };
   }

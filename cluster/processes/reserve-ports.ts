@@ -2,13 +2,16 @@ import { createServer } from 'node:net';
 import { systemRandom, type Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { onFreePorts } from './free-port.ts';
+import { layoutOf } from '../state/layout/layout.ts';
+import { takenPorts } from './ports.ts';
 
 /** The start of the port blocks. All blocks lie below the kernel's ephemeral port range. */
 const firstPort = 20_000;
 const blockPorts = 100;
 const blocks = 120;
 const triesMax = 1000;
+/** the number of reserved blocks to try, because other programs may use ports inside a block */
+const blockTriesMax = 50;
 
 /** Listens on the port until this process exits. Resolves with false if the port is already in use. */
 const holdPort = (port: number): Promise<boolean> =>
@@ -32,5 +35,10 @@ export async function reservePorts(random: Random): Promise<number> {
 }
 
 /** Returns the configuration with ports that no other cluster uses, not even one that starts at the same moment. */
-export const onReservedPorts = (config: ClusterConfig): Promise<ClusterConfig> =>
-  onFreePorts(config, () => reservePorts(systemRandom));
+export async function onReservedPorts(config: ClusterConfig): Promise<ClusterConfig> {
+  for (let tries = 0; tries < blockTriesMax; tries++) {
+    const placed = { ...config, port: await reservePorts(systemRandom) };
+    if ((await takenPorts(layoutOf(placed)).catch(() => [undefined])).length === 0) return placed;
+  }
+  throw new UserError(`found no free ports for a cluster in ${blockTriesMax} tries`, 2);
+}

@@ -1,5 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import { hostileTexts, hostileValue, pick } from './hostile-values.ts';
+import { isObject } from '../../base/json-object.ts';
 
 /** The parts of OpenAPI schemas that we use. */
 export interface Schema {
@@ -36,8 +37,6 @@ const plausibleTexts: readonly string[] = [
 ];
 const depthMax = 4;
 
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Makes and mutates values according to the schemas of a server's types. */
 export class SchemaValues {

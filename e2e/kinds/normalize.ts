@@ -1,3 +1,4 @@
+import { isObject } from '../../base/json-object.ts';
 /** Replaces values that differ between servers and runs, so that answers can be compared. */
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
@@ -63,8 +64,6 @@ const withSortedViolations = (text: string): string =>
   text.replaceAll(violations, (list) => `[${list.slice(1, -1).split(nextViolation).sort().join(', ')}]`);
 
 type Json = Record<string, unknown>;
-const isObject = (value: unknown): value is Json =>
-  value !== null && typeof value === 'object' && !Array.isArray(value);
 
 const varying: Readonly<Record<string, string>> = {
   resourceVersion: '<version>',

@@ -1,6 +1,7 @@
 /** Reads the documentation of types and fields, which `kubectl explain` shows, from a running kube-apiserver. */
 import type { DescriptionData } from '../../apiserver/openapi/descriptions.generated.ts';
 import type { Send } from '../kinds/play.ts';
+import { getJson } from './resource-facts.ts';
 
 interface SchemaText {
   readonly description?: string;
@@ -8,12 +9,6 @@ interface SchemaText {
 }
 interface Document {
   readonly components?: { readonly schemas?: Readonly<Record<string, SchemaText>> };
-}
-
-async function getJson<T>(send: Send, path: string): Promise<T> {
-  const { status, json, text } = await send('GET', path);
-  if (status !== 200) throw new Error(`GET ${path} answered ${status}: ${text.slice(0, 300)}`);
-  return json as T;
 }
 
 /** Deduplicates strings. */

@@ -19,7 +19,7 @@ interface TableAnswer {
 
 const asTable = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
-async function getJson<T>(send: Send, path: string, headers?: Record<string, string>): Promise<T> {
+export async function getJson<T>(send: Send, path: string, headers?: Record<string, string>): Promise<T> {
   const { status, json, text } = await send('GET', path, headers === undefined ? {} : { headers });
   if (status !== 200) throw new Error(`GET ${path} answered ${status}: ${text.slice(0, 300)}`);
   return json as T;

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from 'node:net';
@@ -36,14 +37,10 @@ export function serviceUrlOf(layout: Pick<Layout, 'runDir'>): string | undefined
   return port === undefined ? undefined : `http://NAME.NAMESPACE.localhost:${port}`;
 }
 
-const listenAt = (server: Server, port: number): Promise<number> =>
-  new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, host, () => {
-      server.off('error', reject);
-      resolve((server.address() as { port: number }).port);
-    });
-  });
+async function listenAt(server: Server, port: number): Promise<number> {
+  await once(server.listen(port, host), 'listening');
+  return (server.address() as { port: number }).port;
+}
 
 /**
  * Listens on the API port + 1, or on any free port if that one is in use. The port is saved, and later starts try it

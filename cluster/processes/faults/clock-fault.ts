@@ -1,17 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 
 /** For tests: the path of a file with the milliseconds by which to shift this process' wall clock. */
 const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';
 
 /** Shifts the calling thread's clock by the offset now in `shiftFile`. Other threads are not affected. */
 export function applyClockShift(): void {
-  if (shiftFile === '') return;
-  try {
-    shiftWallClock(Number(readFileSync(shiftFile, 'utf8')) || 0);
-  } catch {
-    shiftWallClock(0); // without a file there is no shift
-  }
+  if (shiftFile !== '') shiftWallClock(Number(textOrEmpty(shiftFile)) || 0);
 }
 
 /**

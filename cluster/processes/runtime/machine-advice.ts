@@ -2,12 +2,13 @@
  * Causes and fixes for the problems found by a trial run of a node. Kuorum never changes the machine itself. The advice
  * avoids removing software or weakening security wherever there is another way.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import type { Finding } from '../../../base/system/finding.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { checkProcessLimit } from '../../../base/system/limit-checks.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
 import type { TrialReport } from '../../../node/namespaces/try-in-node.ts';
+import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 
 export interface MissingFeature {
   /** the feature that is missing, and the reason */
@@ -32,14 +33,7 @@ export const thisMachine: MachineFacts = {
   has: isInstalled,
   exists: existsSync,
   processLimit: checkProcessLimit,
-  setting(name) {
-    const file = `/proc/sys/${name.replaceAll('.', '/')}`;
-    try {
-      return readFileSync(file, 'utf8').trim();
-    } catch {
-      return undefined; // this kernel does not have the setting
-    }
-  },
+  setting: (name) => textOrEmpty(`/proc/sys/${name.replaceAll('.', '/')}`).trim() || undefined,
 };
 
 const install = (packages: readonly string[], { exists, isRoot }: MachineFacts): string =>
