@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import type * as ClusterActions from './cluster-actions.ts';
 import type { TopFlags } from '../top/top.ts';
 import type { KubeconfigOptions } from './cluster-actions.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
@@ -9,46 +8,31 @@ import type { DoctorOptions } from '../doctor/doctor.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import { registerLogs } from './logs-command.ts';
 
-interface Simple {
-  readonly usage: string;
-  readonly text: string;
-  readonly example: string;
-  readonly run: (actions: typeof ClusterActions, dataDir: string, argument: string) => Promise<void>;
-}
+const actions = () => import('./cluster-actions.ts');
 
-/** Commands that take at most a component as their argument, and have no flags of their own. */
-const simpleCommands: readonly Simple[] = [
+/** Commands that take a component as their argument, and have no flags of their own. */
+const componentCommands = [
   {
-    usage: 'pause <component>',
+    name: 'pause',
     text: 'suspend a component with SIGSTOP: its connections stay open, but it does not respond',
     example: 'kuorum pause leader',
-    run: (actions, dataDir, target) => actions.pause(dataDir, target),
   },
   {
-    usage: 'resume <component>',
+    name: 'resume',
     text: 'let a paused component continue (SIGCONT)',
     example: 'kuorum resume replica-1',
-    run: (actions, dataDir, target) => actions.resume(dataDir, target),
   },
   {
-    usage: 'stop <component>',
+    name: 'stop',
     text: 'shut down a component gracefully',
     example: 'kuorum stop replica-3',
-    run: (actions, dataDir, target) => actions.stop(dataDir, target),
   },
   {
-    usage: 'start <component>',
+    name: 'start',
     text: 'start a stopped or killed component and wait until it is ready',
     example: 'kuorum start replica-3',
-    run: (actions, dataDir, target) => actions.start(dataDir, target),
   },
-  {
-    usage: 'down',
-    text: 'stop the whole cluster and keep its data',
-    example: 'kuorum down',
-    run: (actions, dataDir) => actions.down(dataDir),
-  },
-];
+] as const;
 
 function registerUp(program: Command): void {
   const up = withCluster(program.command('up'))
@@ -90,7 +74,7 @@ function registerReading(program: Command): void {
     .description("show the leader, the nodes, and each replica's role, term, revision and health")
     .option('-o, --output <format>', 'json (default: a table)')
     .action(async (options: ClusterPlace & { output?: string }) => {
-      await (await import('./cluster-actions.ts')).status(dataDirOf(options), options.output);
+      await (await actions()).status(dataDirOf(options), options.output);
     });
   examples(status, 'kuorum status\nkuorum status -o json');
   const kubeconfig = withCluster(program.command('kubeconfig'))
@@ -102,7 +86,7 @@ function registerReading(program: Command): void {
     )
     .option('--context <name>', "with --merge: name of the new context (default: the cluster's name)")
     .action(async (options: KubeconfigOptions & ClusterPlace) => {
-      await (await import('./cluster-actions.ts')).kubeconfig(dataDirOf(options), options);
+      await (await actions()).kubeconfig(dataDirOf(options), options);
     });
   examples(kubeconfig, 'kuorum kubeconfig --merge\nexport KUBECONFIG="$(kuorum kubeconfig --path)"');
   const url = withCluster(program.command('url <service>'))
@@ -135,7 +119,7 @@ function registerKill(program: Command): void {
     .description('send SIGKILL to a replica, a node, the balancer, the router, the link, or the current leader')
     .option('--kubelet-only', "leave a node's containers running")
     .action(async (component: string, options: ClusterPlace & { kubeletOnly?: boolean }) => {
-      await (await import('./cluster-actions.ts')).kill(dataDirOf(options), component, options.kubeletOnly === true);
+      await (await actions()).kill(dataDirOf(options), component, options.kubeletOnly === true);
     });
   examples(kill, 'kuorum kill leader\nkuorum kill replica-2\nkuorum kill --kubelet-only node-1');
 }
@@ -169,15 +153,14 @@ export function registerClusterCommands(program: Command): void {
   registerUp(program);
   registerReading(program);
   registerKill(program);
-  for (const { usage, text, example, run } of simpleCommands) {
-    const command = withCluster(program.command(usage)).description(text);
-    examples(command, example);
-    command.action(async (...parameters: unknown[]) => {
-      const [options, argument] =
-        typeof parameters[0] === 'string' ? [parameters[1], parameters[0]] : [parameters[0], ''];
-      await run(await import('./cluster-actions.ts'), dataDirOf(options as ClusterPlace), argument);
-    });
+  for (const { name, text, example } of componentCommands) {
+    const command = withCluster(program.command(`${name} <component>`)).description(text);
+    examples(command, example).action(async (component: string, place: ClusterPlace) =>
+      (await actions())[name](dataDirOf(place), component),
+    );
   }
+  const down = withCluster(program.command('down')).description('stop the whole cluster and keep its data');
+  examples(down, 'kuorum down').action(async (place: ClusterPlace) => (await actions()).down(dataDirOf(place)));
   registerReset(program);
   registerList(program);
   registerDoctor(program);

@@ -6,7 +6,7 @@ import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
 import { hasLostProject, linkTarget, loadState, originOf } from '../../cluster/files.ts';
-import { ask, canAsk } from '../ask.ts';
+import { canAsk, confirm } from '../ask.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { deleteCluster } from './reset.ts';
 
@@ -92,8 +92,7 @@ export async function prune(yes: boolean): Promise<void> {
   if (!yes) {
     print(`${tableOf(gone)}\n\n${movedNote}`);
     if (!canAsk()) throw new UserError('nothing was deleted; add --yes to delete these clusters with all their data');
-    const answer = await ask('Delete these clusters with all their data? [y/N] ');
-    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
+    await confirm('Delete these clusters with all their data?', 'deleted');
   }
   for (const { dataDir } of gone) if (hasLostProject(dataDir)) await deleteCluster(dataDir);
 }

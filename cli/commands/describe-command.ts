@@ -15,6 +15,9 @@ export function durationMsOf(name: string, value: string): number {
   return ms;
 }
 
+/** Collects the values of a flag that may be repeated. */
+export const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+
 /** Adds examples to a command's help, one on each line. */
 export const examples = (command: Command, lines: string): Command =>
   command.addHelpText('after', `\nExamples:\n${lines.replace(/^/gm, '  ')}`);

@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
-import { dataDirOf } from '../../cluster/files.ts';
+import { dataDirOf, componentsOf, findState } from '../../cluster/files.ts';
 import { version } from '../../base/version.ts';
 import { complete, completionScripts } from './completion.ts';
 import { examples } from './describe-command.ts';
@@ -25,13 +25,9 @@ const answers: readonly (readonly [RegExp, string])[] = [
 const foreignCommands =
   'apply cluster clusters create delete destroy export get init load ls new node profile update-context';
 
-async function printCompletions(program: Command, words: readonly string[]): Promise<void> {
-  const { componentsOf, findState } = await import('../../cluster/files.ts');
-  const components = (): string[] => {
-    const layout = findState(dataDirOf({}));
-    return layout === undefined ? [] : componentsOf(layout);
-  };
-  for (const word of complete(program, words, components)) print(word);
+function componentsHere(): string[] {
+  const layout = findState(dataDirOf({}));
+  return layout === undefined ? [] : componentsOf(layout);
 }
 
 /** Registers `version`, `completion`, and hidden commands that print hints for users of kind, k3d and minikube. */
@@ -47,7 +43,7 @@ export function registerStandardCommands(program: Command): void {
   examples(completion, 'kuorum completion fish | source\nsource <(kuorum completion bash)');
   const hidden = (name: string): Command =>
     program.command(`${name} [words...]`, { hidden: true }).helpOption(false).allowUnknownOption().passThroughOptions();
-  hidden('__complete').action((words: string[]) => printCompletions(program, words));
+  hidden('__complete').action((words: string[]) => complete(program, words, componentsHere).forEach(print));
   for (const name of foreignCommands.split(' ')) {
     hidden(name).action((words: string[]) => {
       const answer = answers.find(([pattern]) => pattern.test([name, ...words].join(' ')))?.[1];

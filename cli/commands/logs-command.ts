@@ -1,9 +1,7 @@
 import type { Command } from 'commander';
 import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { PodLogsFlags } from '../logs/pod-logs.ts';
-import { examples, wholeNumber } from './describe-command.ts';
-
-const all = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+import { examples, wholeNumber, repeated } from './describe-command.ts';
 
 const shown = `kuorum logs deployment/web -f
 kuorum logs web --since 10m --include error
@@ -22,8 +20,8 @@ export function registerLogs(program: Command): void {
     .option('-f, --follow', 'keep printing new lines, including those of new pods')
     .option('--tail <lines>', 'print only the last lines of each container', wholeNumber('--tail'))
     .option('--since <duration>', 'print only lines newer than a duration such as 30s, 10m or 2h')
-    .option('-i, --include <pattern>', 'print only lines that match; repeatable', all)
-    .option('-e, --exclude <pattern>', 'leave out lines that match; repeatable', all)
+    .option('-i, --include <pattern>', 'print only lines that match; repeatable', repeated)
+    .option('-e, --exclude <pattern>', 'leave out lines that match; repeatable', repeated)
     .option('-o, --output <format>', 'text, json or raw (default: text, or json if a component log is redirected)')
     .option('-n, --namespace <name>', "the pods' namespace (default: that of the context)")
     .option('-A, --all-namespaces', 'pods of all namespaces')

@@ -23,7 +23,7 @@ import { resolveDataDir, findFolder, findState, loadState, otherMachines, ownMac
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { checkFlags } from '../components/check-flags.ts';
-import { ask, canAsk } from '../ask.ts';
+import { canAsk, confirm } from '../ask.ts';
 import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
@@ -192,8 +192,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
     return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data', ...claims.map(lossStep)]);
   if (flags.yes !== true && own) {
     if (!canAsk()) throw new UserError(`leaving deletes ${loss}. Add --yes to confirm that`);
-    const answer = await ask(`Leave the cluster ${layout.config.name}, and delete ${loss}? [y/N] `);
-    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was changed');
+    await confirm(`Leave the cluster ${layout.config.name}, and delete ${loss}?`, 'changed');
   }
   await withRun(layout, { say: print }, (run) =>
     performSteps(steps, run).catch(async (error: unknown) => {

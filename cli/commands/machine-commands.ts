@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 import { withCluster } from '../choice/data-dir.ts';
-import { examples, wholeNumber } from './describe-command.ts';
+import { examples, wholeNumber, repeated } from './describe-command.ts';
 import type * as MachineActions from './machine-actions.ts';
 
 const actions = (): Promise<typeof MachineActions> => import('./machine-actions.ts');
@@ -13,7 +13,7 @@ const withPlace = (command: Command): Command =>
     .option(
       '--address <host>',
       'an additional name or address at which other machines reach this one; repeatable',
-      (host: string, before?: string[]) => [...(before ?? []), host],
+      repeated,
     );
 
 /** Registers the commands for clusters that span several machines. */

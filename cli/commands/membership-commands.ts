@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 import { dataDirText, withCluster } from '../choice/data-dir.ts';
 import type { MemberChange } from './membership-actions.ts';
+import { examples } from './describe-command.ts';
 
 interface MemberCommand {
   readonly usage: string;
@@ -46,10 +47,7 @@ const memberCommands: readonly MemberCommand[] = [
 ];
 
 function register(parent: Command, { usage, text, example, change }: MemberCommand): void {
-  const command = withCluster(parent.command(usage).description(text)).addHelpText(
-    'after',
-    `\nExamples:\n  ${example}`,
-  );
+  const command = examples(withCluster(parent.command(usage).description(text)), example);
   const actions = () => import('./membership-actions.ts');
   if (change === undefined)
     command.action(async (place: ClusterPlace) => (await actions()).memberList(dataDirOf(place)));

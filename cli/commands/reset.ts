@@ -2,7 +2,6 @@ import { rmSync, rmdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { isSameFile } from '../../base/files/same-file.ts';
-import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
   deleteLeftoverFolders,
@@ -27,7 +26,7 @@ import {
 } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
-import { ask, canAsk } from '../ask.ts';
+import { canAsk, confirm } from '../ask.ts';
 import { printLeftUnits } from '../service/service-actions.ts';
 
 /** Stops a cluster, and deletes its data and the project's symlinks to it. `folder` is the path that the user gave. */
@@ -98,8 +97,7 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {
       print('Other machines treat this one as a member. `kuorum leave` takes it out of their cluster first');
     }
-    const answer = await ask(`Delete the cluster ${config.name} with all its data in ${dataDir}? [y/N] `);
-    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
+    await confirm(`Delete the cluster ${config.name} with all its data in ${dataDir}?`, 'deleted');
   }
   await deleteCluster(folder);
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { examples } from './describe-command.ts';
+import { examples, repeated } from './describe-command.ts';
 import { exitWithCouldNotRun } from './fault-flags.ts';
 import type { ShakeFlags } from './shake.ts';
 
@@ -16,7 +16,7 @@ export function registerShakeCommand(program: Command): void {
     .option(
       '--plan <id>',
       'run only this case, or all cases with this prefix, such as crash or crash:2; may be repeated',
-      (id, ids?: readonly string[]) => [...(ids ?? []), id],
+      repeated,
     )
     .option('--jobs <n>', 'number of cases that run in parallel (default: the number of CPUs plus one, at most 8)')
     .option('--ignore <file>', 'file of fields not to compare, with lines such as "Database status.attempts"')

@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { print } from '../../base/print.ts';
 import { withCluster } from '../choice/data-dir.ts';
-import { examples, wholeNumber } from './describe-command.ts';
+import { examples, wholeNumber, repeated } from './describe-command.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { RunOptions } from './run.ts';
 import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
@@ -10,7 +10,6 @@ import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 /** Returns the folder with the programs that envtest expects: kube-apiserver, etcd and kubectl. */
 const assetsFolder = (): string => resolve(dirname(process.argv[1] ?? ''), '..', 'bin', 'envtest');
 
-const listed = (path: string, paths: readonly string[] = []): readonly string[] => [...paths, path];
 
 function registerRecordings(program: Command): void {
   const record = withCluster(program.command('record <file>'))
@@ -46,7 +45,7 @@ export function registerTestCommands(program: Command): void {
     .option(
       '--apply <path>',
       'apply this manifest, folder of manifests or kustomization before the command runs; may be repeated',
-      listed,
+      repeated,
     )
     .option('--replicas <n>', 'number of control plane replicas: 1 (default), 3, 5 or 7', wholeNumber('--replicas'))
     .option('--nodes <n>', 'number of worker nodes (default: 1)', wholeNumber('--nodes'))

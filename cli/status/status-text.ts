@@ -8,6 +8,7 @@ import { pullLine } from './image-text.ts';
 import { plainName } from '../../cluster/files.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
+const memoryText = (bytes: number): string => (bytes === 0 ? '-' : mebibytes(bytes));
 const orDash = (value: string | number | null): string => (value === null || value === '' ? '-' : String(value));
 
 const healthColors: Readonly<Record<string, (text: string) => string>> = {
@@ -28,8 +29,8 @@ function replicaRow(replica: ReplicaStatus): string[] {
     orDash(replica.appliedIndex),
     replica.dbSizeBytes === null ? '-' : mebibytes(replica.dbSizeBytes),
     replica.hash === null ? '-' : replica.hash.toString(16).padStart(8, '0'),
-    replica.pid === null ? '-' : String(replica.pid),
-    replica.residentBytes === 0 ? '-' : mebibytes(replica.residentBytes),
+    orDash(replica.pid),
+    memoryText(replica.residentBytes),
   ];
 }
 
@@ -119,7 +120,7 @@ const fleetRow = ({ name, state, pid, residentBytes }: ProcessStatus, nodes: rea
   'simulated',
   state,
   orDash(pid),
-  residentBytes === 0 ? '-' : mebibytes(residentBytes),
+  memoryText(residentBytes),
 ];
 
 /** Returns the readable output of `kuorum status`. */
@@ -143,7 +144,7 @@ export function statusText(status: ClusterStatus): string {
       orDash(node.runtime),
       node.state === 'unknown' ? 'unreachable' : node.state,
       orDash(node.pid),
-      node.residentBytes === 0 ? '-' : mebibytes(node.residentBytes),
+      memoryText(node.residentBytes),
     ]),
   ];
   const otherRows = [status.front, status.boundary ?? [], status.link ?? []]
@@ -152,7 +153,7 @@ export function statusText(status: ClusterStatus): string {
       plainName(name),
       state,
       orDash(pid),
-      residentBytes === 0 ? '-' : mebibytes(residentBytes),
+      memoryText(residentBytes),
     ]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
   const alarms = alarmsIn(status.replicas.flatMap(({ problems }) => problems));
