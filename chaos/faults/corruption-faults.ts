@@ -233,11 +233,5 @@ export const tornLog: Inject = (strike) =>
     const torn = 1 + Math.floor(strike.scheduled.strength * (record - 1));
     truncateSync(file, recordsEnd(file, bytes));
     appendFileSync(file, bytes.subarray(segmentHeaderBytes, segmentHeaderBytes + torn));
-    return {
-      detail: `${torn} of a record's ${record} bytes`,
-      heal: async () => {
-        strike.cluster.start(victim);
-        return undefined;
-      },
-    };
+    return { detail: `${torn} of a record's ${record} bytes`, heal: () => strike.cluster.start(victim) };
   });

@@ -27,10 +27,7 @@ export const slowDisk: Inject = async (strike) => {
   await arm(strike, victim, 'walBeforeSync', `sleep(${ms})`);
   return {
     detail: `fdatasync takes ${ms} ms`,
-    heal: async () => {
-      await arm(strike, victim, 'walBeforeSync', undefined).catch(() => {});
-      return undefined;
-    },
+    heal: () => arm(strike, victim, 'walBeforeSync', undefined).catch(() => {}),
   };
 };
 
@@ -90,7 +87,6 @@ export const crashAt: Inject = async (strike) => {
     heal: async () => {
       if (!ended) await cluster.kill(victim);
       cluster.start(victim);
-      return undefined;
     },
   };
 };

@@ -166,7 +166,7 @@ export class FaultRunner {
       const lingered = await linger(injected, this.#run.signal);
       const note = [cut, lingered].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);
-      const problem = await injected.heal();
+      const problem = (await injected.heal()) ?? undefined;
       record = { ...begun, toMs: nowMs(), note, problem };
     } catch (error) {
       await cluster.recover(victims);

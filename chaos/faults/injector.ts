@@ -11,7 +11,7 @@ export interface Injected {
   /** Prolongs the fault beyond its scheduled duration, until the promise resolves. Returns a note for the report. */
   linger?(): Promise<string>;
   /** Ends the fault. If something went wrong, returns a description of it. */
-  heal(): Promise<string | undefined>;
+  heal(): Promise<string | void> | void;
 }
 
 export interface InjectionContext {

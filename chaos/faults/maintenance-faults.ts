@@ -98,10 +98,7 @@ const crashing =
     cluster.expectEnd(victim);
     return {
       detail: await (usesPoint ? crashAtPoint : killSoon)(maintenance, strike),
-      heal: async () => {
-        cluster.start(victim);
-        return undefined;
-      },
+      heal: () => cluster.start(victim),
     };
   };
 

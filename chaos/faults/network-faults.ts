@@ -48,7 +48,6 @@ const onLinks =
       heal: async () => {
         active.delete(fault);
         updateLinks(network, links, active);
-        return undefined;
       },
     };
   };
@@ -69,13 +68,7 @@ export const partition: Inject = async (strike) => {
   const { cluster } = strike;
   if (cluster.network !== undefined) return dropBothWays(strike);
   cluster.setCutOff(victimOf(strike), true);
-  return {
-    detail: 'drop',
-    heal: async () => {
-      cluster.setCutOff(victimOf(strike), false);
-      return undefined;
-    },
-  };
+  return { detail: 'drop', heal: () => cluster.setCutOff(victimOf(strike), false) };
 };
 export const deaf = onLinks((strike) => across(others(strike), strike.victims), 'drop');
 export const mute = onLinks((strike) => across(strike.victims, others(strike)), 'drop');

@@ -19,13 +19,7 @@ export const pause: Inject = async (strike) => {
   const victim = victimOf(strike);
   if (!cluster.isRunning(victim)) throw new NotNowError(`${victim} is not running`);
   await cluster.pause(victim);
-  return {
-    detail: 'SIGSTOP',
-    heal: async () => {
-      await cluster.resume(victim);
-      return undefined;
-    },
-  };
+  return { detail: 'SIGSTOP', heal: () => cluster.resume(victim) };
 };
 
 export const changeVersion: Inject = async (strike) => {
@@ -54,10 +48,7 @@ export const cutReplicaPower: Inject = async ({ cluster, victims, scheduled }) =
   }
   return {
     detail: `unsynced data lost${againMs === undefined ? '' : `; power cut again ${againMs} ms into the restart`}`,
-    heal: async () => {
-      start();
-      return undefined;
-    },
+    heal: start,
   };
 };
 
@@ -92,9 +83,6 @@ export const jumpClock: Inject = async (strike) => {
   cluster.shiftClock(victim, shiftMs);
   return {
     detail: `clock ${shiftMs > 0 ? '+' : ''}${shiftMs / 1000} s`,
-    heal: async () => {
-      cluster.shiftClock(victim, 0);
-      return undefined;
-    },
+    heal: () => cluster.shiftClock(victim, 0),
   };
 };
