@@ -4,7 +4,7 @@ import { UserError } from '../base/user-error.ts';
 import { componentEnvironment, exitMessage } from '../cluster/process.ts';
 import type { Answer, HostCalls, Request, Warning } from './messages.ts';
 import { warn } from './testkit/check-options.ts';
-import { ownProgram } from '../base/system/own-program.ts';
+import { ownProgram } from '../base/own-program.ts';
 
 interface Waiting {
   readonly resolve: (value: unknown) => void;

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { flagOf } from '../base/text/flag-of.ts';
 import type { ShakeOptions, ShakeResult } from './shake-types.ts';
 import { checkOptions } from './testkit/check-options.ts';
-import { ownProgram } from '../base/system/own-program.ts';
+import { ownProgram } from '../base/own-program.ts';
 
 const flagNames = [
   'steps',

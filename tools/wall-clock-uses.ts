@@ -49,6 +49,7 @@ const dates = [
   'apiserver/registry/service-addresses/',
   'apiserver/server.ts',
   'apiserver/storage-versions/',
+  'base/crypto/certificate.ts',
   'cli/components/kubelet-identity.ts',
   'cli/doctor/',
   'client/exec-credential.ts',

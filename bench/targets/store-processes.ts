@@ -11,7 +11,7 @@ import { layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
 import { componentEnvironment } from '../../cluster/process.ts';
 import { StoreClient, type StoreAccess } from './store-client.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 export type StoreKind = 'kuorum' | 'etcd';
 

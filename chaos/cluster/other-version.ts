@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 const run = promisify(execFile);
 /** Appended to build errors, whose own advice (run `npm ci` in the build folder) is useless: that folder is deleted. */

@@ -37,7 +37,11 @@ void t.test(
     for (const [fault, other, chosen] of cases) {
       const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;
       const lasting = other === undefined ? [] : [{ scheduled: scheduledOf(other), victims: ['replica-3'] }];
-      t.strictSame(chooseVictims(scheduledOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
+      t.strictSame(
+        chooseVictims(scheduledOf(fault), { replicas, leader: 'replica-1', running, lasting }),
+        chosen,
+        fault,
+      );
     }
   },
 );

@@ -56,7 +56,11 @@ void t.test('scheduleLines refuses a run that is too short for one of the faults
   const lines = (durationMs: number) => scheduleLines({ scenario, replicas: 3, seed: 1, durationMs, clients: {} });
   t.throws(() => lines(12_000), /my.yaml:3: kill would never happen\nThe run ends after 12 s/);
   t.equal(lines(14_000).length, 1);
-  t.equal(scheduleLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'no warm-up without clients');
+  t.equal(
+    scheduleLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length,
+    1,
+    'no warm-up without clients',
+  );
 });
 
 void t.test('snapshot faults need at least three replicas, because another replica sends the snapshot', async (t) => {

@@ -215,7 +215,8 @@ export class Search {
    */
   async #repeat(testCase: TestCase, first: Mismatch): Promise<Run> {
     const recording = this.#settings.recordingOf(testCase.id);
-    const repeat = (): Promise<Run> => this.#experiment({ faults: [testCase.fault], isRepetition: true, recording }, true);
+    const repeat = (): Promise<Run> =>
+      this.#experiment({ faults: [testCase.fault], isRepetition: true, recording }, true);
     const [run] = await Promise.all([repeat(), this.#observe(first)]);
     if (run.mismatch === undefined) return run;
     await this.#observe(run.mismatch);

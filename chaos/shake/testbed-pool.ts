@@ -4,7 +4,7 @@ import type { TestbedOptions } from './testbed/testbed.ts';
 import type { TestbedAnswer, TestbedRequest } from './testbed/serve-testbed.ts';
 import type { ExperimentOptions } from './testbed/experiment.ts';
 import type { Run } from './run.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 const errorCharactersMax = 2000;
 

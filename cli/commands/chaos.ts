@@ -130,7 +130,9 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
   await checkManifests(settings.scenario);
   if (!flags.dryRun) process.exit(await runWith(command, settings, flags));
   refuseFlags(flags, ['report', 'junit'], 'with --dry-run');
-  print([`The schedule of ${settings.scenario.name} for --seed ${settings.seed}:`, ...scheduleLines(settings)].join('\n'));
+  print(
+    [`The schedule of ${settings.scenario.name} for --seed ${settings.seed}:`, ...scheduleLines(settings)].join('\n'),
+  );
 }
 
 export const chaos = (command: readonly string[], flags: ChaosFlags): Promise<void> =>

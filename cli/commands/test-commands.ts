@@ -10,7 +10,6 @@ import { dataDirOf, type ClusterPlace } from '../../cluster/files.ts';
 /** Returns the folder with the programs that envtest expects: kube-apiserver, etcd and kubectl. */
 const assetsFolder = (): string => resolve(dirname(process.argv[1] ?? ''), '..', 'bin', 'envtest');
 
-
 function registerRecordings(program: Command): void {
   const record = withCluster(program.command('record <file>'))
     .description('save the objects of a running cluster, their history and all logs in one file')

@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { hasLostProject, loadState } from '../../cluster/files.ts';
 import { conditionOf, conditionPathIn, unitMark, unitText } from './unit-text.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 export interface ServiceOptions {
   readonly system?: boolean;

@@ -149,12 +149,7 @@ export function statusText(status: ClusterStatus): string {
   ];
   const otherRows = [status.front, status.boundary ?? [], status.link ?? []]
     .flat()
-    .map(({ name, state, pid, residentBytes }) => [
-      plainName(name),
-      state,
-      orDash(pid),
-      memoryText(residentBytes),
-    ]);
+    .map(({ name, state, pid, residentBytes }) => [plainName(name), state, orDash(pid), memoryText(residentBytes)]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
   const alarms = alarmsIn(status.replicas.flatMap(({ problems }) => problems));
   const change = status.lastLeaderChange;

@@ -16,7 +16,7 @@ import { spawn } from '../../base/system/spawn.ts';
 import { linkFileOf, otherMachines, readLinkFile, type Machine } from '../state/config/machine-table.ts';
 import { namesIn } from '../state/folders/folder-content.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 import { newSecret } from '../link/identity.ts';
 import { checked, isCount, isKey, list, object, text } from '../link/shapes.ts';
 import { answeringMachines } from '../processes/other-machines.ts';

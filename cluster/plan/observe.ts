@@ -5,7 +5,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
-import { ownBuild } from '../../base/system/own-program.ts';
+import { ownBuild } from '../../base/own-program.ts';
 import { isRestored } from '../state/layout/state.ts';
 import { isRejoining } from '../members/damage.ts';
 import { everStarted, hasLog, lostReplicas } from '../members/lost-replicas.ts';

@@ -21,7 +21,7 @@ import { componentEnvironment, postponedCaCerts } from './component-environment.
 import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
-import { ownBuild, ownProgram } from '../../base/system/own-program.ts';
+import { ownBuild, ownProgram } from '../../base/own-program.ts';
 import { signalAll } from '../../base/system/signal-all.ts';
 
 /**

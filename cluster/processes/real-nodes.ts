@@ -14,7 +14,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { linkedMtu, vxlanMtu } from '../state/config/machine-table.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
 import { everyPlace, routerName, type Layout, type NodePlace } from '../state/layout/layout.ts';
-import { programFolders } from '../../base/system/own-program.ts';
+import { programFolders } from '../../base/own-program.ts';
 import { machineRangeOf } from '../state/layout/machine-range.ts';
 import type { RuntimeChoice } from './runtime/choose-runtime.ts';
 import { hiddenPathsOf, movedVolumes } from './hidden-paths.ts';

@@ -92,16 +92,20 @@ const shown = ({ path, body, method = 'POST', headers = {} }: GatewayCase): stri
   `${method} ${path} ${(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')).slice(0, 200)} ${JSON.stringify(headers)}`;
 
 for (const release of ['etcd-3.7', 'etcd-3.6']) {
-  void t.test(`answers of the JSON gateway are those of ${release}`, { skip: skipUnlessInstalled(release) }, async (t) => {
-    const { port: ours } = await startMember(t);
-    const { port: theirs } = await startMember(t, { program: findPeer(release)! });
-    const cases = [...gatewayCases, ...malformedCases];
-    const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
-    for (const [i, one] of cases.entries()) {
-      const show = ({ status, headers, text }: Answer) => ({ status, headers, lines: comparable(text) });
-      t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
-    }
-  });
+  void t.test(
+    `answers of the JSON gateway are those of ${release}`,
+    { skip: skipUnlessInstalled(release) },
+    async (t) => {
+      const { port: ours } = await startMember(t);
+      const { port: theirs } = await startMember(t, { program: findPeer(release)! });
+      const cases = [...gatewayCases, ...malformedCases];
+      const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
+      for (const [i, one] of cases.entries()) {
+        const show = ({ status, headers, text }: Answer) => ({ status, headers, lines: comparable(text) });
+        t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
+      }
+    },
+  );
 }
 
 void t.test(

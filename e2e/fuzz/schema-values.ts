@@ -37,7 +37,6 @@ const plausibleTexts: readonly string[] = [
 ];
 const depthMax = 4;
 
-
 /** Makes and mutates values according to the schemas of a server's types. */
 export class SchemaValues {
   readonly #definitions: Readonly<Record<string, Schema>>;

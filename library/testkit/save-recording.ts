@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { UserError } from '../../base/user-error.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 /**
  * Runs `kuorum record` as a child process, so the cluster's process need not load code used only after a failed test.

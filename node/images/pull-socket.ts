@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { spawn } from '../../base/system/spawn.ts';
-import { ownProgram } from '../../base/system/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 /** The maximum number of concurrent pulls. Others wait for their turn. */
 const pullsMax = 4;

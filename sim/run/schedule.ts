@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
 
 /**
- * A scheduled fault with its time and its random numbers. The numbers are drawn in advance, so that removing other faults
+ * A fault with its time and its random numbers. The numbers are drawn in advance, so that removing other faults
  * from a schedule does not change this one.
  */
 export interface ScheduledFault {

@@ -5,7 +5,7 @@ import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { onClockFault } from '../../processes/faults/clock-fault.ts';
 import type { LoopMonitor } from './loop-monitor.ts';
-import { ownProgram } from '../../../base/system/own-program.ts';
+import { ownProgram } from '../../../base/own-program.ts';
 import type { ControlLoopTask, ThreadMessage } from './task.ts';
 
 /**

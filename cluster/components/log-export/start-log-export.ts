@@ -5,7 +5,7 @@ import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
-import { ownProgram } from '../../../base/system/own-program.ts';
+import { ownProgram } from '../../../base/own-program.ts';
 import { shownUrl } from '../../../base/http/shown-url.ts';
 import { exportSettingsOf } from './export-settings.ts';
 

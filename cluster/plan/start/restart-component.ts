@@ -5,7 +5,7 @@ import { UserError, messageOf } from '../../../base/user-error.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../../state/layout/layout.ts';
-import { programFolders } from '../../../base/system/own-program.ts';
+import { programFolders } from '../../../base/own-program.ts';
 import type { ChangeLease } from '../../members/change-lease.ts';
 import { outageAdvice, restartObstacle } from '../../members/majority.ts';
 import { votersOf } from '../../members/replica-roles.ts';

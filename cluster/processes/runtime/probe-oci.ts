@@ -4,7 +4,7 @@ import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { tryInNode, type TrialReport } from '../../../node/namespaces/try-in-node.ts';
-import { ownProgram, programFolders } from '../../../base/system/own-program.ts';
+import { ownProgram, programFolders } from '../../../base/own-program.ts';
 import * as advice from './machine-advice.ts';
 import type { MissingFeature } from './machine-advice.ts';
 

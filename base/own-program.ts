@@ -1,12 +1,12 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { stampOf } from '../files/file-stamp.ts';
+import { stampOf } from './files/file-stamp.ts';
 
 /** The folder of this installation. When bundled, this code runs from `dist` and has no `import.meta.url`. */
 const root =
   import.meta.url === undefined
     ? dirname(__dirname)
-    : dirname(fileURLToPath(new URL('../../package.json', import.meta.url)));
+    : dirname(fileURLToPath(new URL('../package.json', import.meta.url)));
 const installed = join(root, 'bin', 'run-bundle.cjs');
 const fromSources = join(root, 'cli', 'main.ts');
 /** Each component has its own heap flags, which the processes that it starts must not inherit. */
