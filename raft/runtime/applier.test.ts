@@ -13,7 +13,7 @@ void t.test(
   async (t) => {
     const happened: string[] = [];
     const finish: (() => void)[] = [];
-    const machine: Partial<StateMachine> = {
+    const stateMachine: Partial<StateMachine> = {
       apply: (entries: readonly AppliedEntry[]) =>
         void happened.push(`apply ${entries.map(({ index }) => index).join(' ')}`),
       restore: async ({ index }) => {
@@ -24,7 +24,11 @@ void t.test(
     };
     const raw = { applied: () => {}, applyConfChange: () => confState };
     const onFailed = (error: Error): void => void t.fail(error.message);
-    const applier = new Applier({ raw, machine: machine as StateMachine, onApplied: () => {}, onFailed }, 0, confState);
+    const applier = new Applier(
+      { raw, stateMachine: stateMachine as StateMachine, onApplied: () => {}, onFailed },
+      0,
+      confState,
+    );
     const image = (): Promise<AsyncIterable<Uint8Array>> => Promise.resolve(nothing());
     const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

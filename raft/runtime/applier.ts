@@ -8,7 +8,7 @@ const batchBytesMax = 4 * 1024 * 1024;
 
 export interface ApplierHost {
   readonly raw: Pick<RawNodeApi, 'applied' | 'applyConfChange'>;
-  readonly machine: StateMachine;
+  readonly stateMachine: StateMachine;
   /** called after each batch */
   onApplied(): void;
   onFailed(error: Error): void;
@@ -92,14 +92,14 @@ export class Applier {
   }
 
   async #restore(meta: SnapshotMeta, image: () => Promise<AsyncIterable<Uint8Array>>): Promise<void> {
-    await this.#host.machine.restore(meta, await image());
+    await this.#host.stateMachine.restore(meta, await image());
     this.#queue = this.#queue.filter((entry) => entry.index > meta.index);
     this.#applied = Math.max(this.#applied, meta.index);
     this.#lastGiven = Math.max(this.#lastGiven, meta.index);
     this.#configurations = [{ index: meta.index, confState: meta.confState }];
   }
 
-  /** Stops applying; resolves when the machine has finished its last batch. */
+  /** Stops applying; resolves when the state machine has finished its last batch. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#queue = [];
@@ -131,7 +131,7 @@ export class Applier {
   #applyBatch(entries: readonly Entry[]): void {
     const batch = entries.filter(({ data }) => data.length > 0);
     const last = entries.at(-1)!.index;
-    const pressure = batch.length > 0 ? this.#host.machine.apply(batch) : undefined;
+    const pressure = batch.length > 0 ? this.#host.stateMachine.apply(batch) : undefined;
     this.#lastGiven = batch.at(-1)?.index ?? this.#lastGiven;
     this.#advance(last);
     if (!(pressure instanceof Promise)) return;
@@ -152,7 +152,7 @@ export class Applier {
     const change = decodeConfChange(entry.data);
     const confState = this.#host.raw.applyConfChange(change);
     this.#configurations.push({ index: entry.index, confState });
-    this.#host.machine.applyConfChange(entry.index, change, confState);
+    this.#host.stateMachine.applyConfChange(entry.index, change, confState);
     this.#lastGiven = entry.index;
     this.#advance(entry.index);
   }

@@ -76,16 +76,16 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#turns = new TurnScheduler(this.#clock, () => this.#attempt(() => this.#turn()));
     const enter = (action: () => void): void => this.#enter(action);
     this.#commit = new LazyCommit({ raw, wal: recovered.wal, clock: this.#clock, enter });
-    const { machine } = options;
+    const { stateMachine } = options;
     for (const { change } of recovered.appliedChanges) raw.applyConfChange(change);
     this.#applier = new Applier(
-      { raw, machine, onApplied: () => this.#afterApply(), onFailed: (error) => this.#fail(error) },
+      { raw, stateMachine, onApplied: () => this.#afterApply(), onFailed: (error) => this.#fail(error) },
       recovered.applied,
       raw.status().confState,
     );
     this.#gate = new MessageGate({
       raw,
-      machine,
+      stateMachine,
       window,
       applied: () => this.#applier.applied,
       hasJustSlept: () => this.#ticker?.hasJustSlept === true,
@@ -120,7 +120,7 @@ export class RaftMember implements RaftNode, TransportEvents {
 
   #newExchange({ options, log, recovered, window, raw, faultPoint }: MemberParts): SnapshotExchange {
     return new SnapshotExchange({
-      machine: options.machine,
+      stateMachine: options.stateMachine,
       snapshots: recovered.snapshots,
       transport: () => this.#transport!,
       appliedIndex: () => this.#applier.applied,
@@ -180,8 +180,8 @@ export class RaftMember implements RaftNode, TransportEvents {
   }
 
   proposeConfChange(change: ConfChange): void {
-    const { machine } = this.#parts.options;
-    const refused = this.#raw.role === 'leader' && machine.admitsConfChange?.(change) === false;
+    const { stateMachine } = this.#parts.options;
+    const refused = this.#raw.role === 'leader' && stateMachine.admitsConfChange?.(change) === false;
     this.#request('a configuration change', () => (refused ? 'dropped' : this.#raw.proposeConfChange(change)));
     this.#turns.wake();
   }

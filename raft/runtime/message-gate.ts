@@ -8,7 +8,7 @@ const unappliedBytesMax = 256 * 1024 * 1024;
 
 export interface MessageGateHost {
   readonly raw: Pick<RawNodeApi, 'role'>;
-  readonly machine: Pick<StateMachine, 'admitsConfChange'>;
+  readonly stateMachine: Pick<StateMachine, 'admitsConfChange'>;
   readonly window: LogWindow;
   readonly applied: () => LogIndex;
   /** true if this process has just resumed from a suspension, in which case queued messages may be stale */
@@ -28,7 +28,7 @@ export class MessageGate {
       case 'app':
         return this.#hasRoomFor(message);
       case 'prop':
-        return this.#machineAdmits(message);
+        return this.#stateMachineAdmits(message);
       case 'timeout-now':
         // if this process was suspended, the request is stale: the leader has since aborted the leadership transfer
         return !this.#host.hasJustSlept();
@@ -52,12 +52,12 @@ export class MessageGate {
    * change is applied, because the core accepts no change while an earlier one is unapplied. A follower forwards the
    * proposal unchecked, because the leader will check it.
    */
-  #machineAdmits({ entries = [] }: Message): boolean {
-    const { raw, machine } = this.#host;
-    if (raw.role !== 'leader' || machine.admitsConfChange === undefined) return true;
+  #stateMachineAdmits({ entries = [] }: Message): boolean {
+    const { raw, stateMachine } = this.#host;
+    if (raw.role !== 'leader' || stateMachine.admitsConfChange === undefined) return true;
     try {
       return entries.every(
-        ({ type, data }) => type !== 'conf-change' || machine.admitsConfChange!(decodeConfChange(data)),
+        ({ type, data }) => type !== 'conf-change' || stateMachine.admitsConfChange!(decodeConfChange(data)),
       );
     } catch (error) {
       if (error instanceof RangeError) return false; // not a configuration change that we can read

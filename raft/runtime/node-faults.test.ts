@@ -16,7 +16,7 @@ async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise
   const leader = await group.leader();
   for (let i = 0; i < 60; i++) await group.write(leader, `value ${i}`);
   await group.agreeOn('value 59');
-  for (const { machine, member } of group.live.values()) member.stateDurable(machine.flush());
+  for (const { stateMachine, member } of group.live.values()) member.stateDurable(stateMachine.flush());
   await eventually('the leader has compacted its log', () => leader.member.status().snapshotIndex > 20 || undefined);
   return { group, id };
 }
@@ -54,7 +54,7 @@ void t.test('a failed fsync stops the member with an actionable error, and the o
   await group.write(await group.leader(), 'without it');
   await group.open(leader.id);
   await group.agreeOn('without it');
-  const all = [...group.live.values()].map(({ machine }) => machine.values);
+  const all = [...group.live.values()].map(({ stateMachine }) => stateMachine.values);
   t.strictSame(all[1], all[0]);
   t.strictSame(all[2], all[0]);
 });
@@ -83,8 +83,8 @@ void t.test('a leader with a hanging disk commits entries that are on the disks 
   const disk = holdDisks(group, (id) => id === leader.id);
   const follower = group.follower();
   leader.member.propose(Buffer.from('by the others'));
-  await eventually('follower applied', () => follower.machine.values.includes('by the others') || undefined);
-  t.notOk(leader.machine.values.includes('by the others'), 'the leader applies only entries on its own disk');
+  await eventually('follower applied', () => follower.stateMachine.values.includes('by the others') || undefined);
+  t.notOk(leader.stateMachine.values.includes('by the others'), 'the leader applies only entries on its own disk');
   disk.letGo();
   await group.agreeOn('by the others');
 });
@@ -105,16 +105,16 @@ void t.test(
     group.duringRestore = undefined;
     // the state machine loses its state in the crash
     const crashed = group.crash(id);
-    late.machine.flush = () => {
+    late.stateMachine.flush = () => {
       throw new Error('the process has ended');
     };
     release();
     await crashed;
     const again = await group.open(id);
-    t.ok(again.machine.restores === 1, 'the snapshot is restored before the member rejoins the group');
+    t.ok(again.stateMachine.restores === 1, 'the snapshot is restored before the member rejoins the group');
     await group.write(await group.leader(), 'after');
     await group.agreeOn('after');
-    t.ok(once(again.machine.values));
+    t.ok(once(again.stateMachine.values));
   },
 );
 
@@ -130,7 +130,7 @@ void t.test(
     group.diskFault = undefined;
     const again = await group.open(id);
     await group.agreeOn('value 59');
-    t.ok(once(again.machine.values));
+    t.ok(once(again.stateMachine.values));
   },
 );
 
@@ -139,9 +139,9 @@ void t.test(
   async (t) => {
     const group = await startGroup(t, 3, { snapshotCount: 20, catchUpEntries: 5 });
     await group.leader();
-    const { id, machine, member } = group.follower();
+    const { id, stateMachine, member } = group.follower();
     let failApply: ((error: Error) => void) | undefined;
-    Object.assign(machine, { apply: () => new Promise<void>((_, reject) => (failApply = reject)) });
+    Object.assign(stateMachine, { apply: () => new Promise<void>((_, reject) => (failApply = reject)) });
     await group.write(await group.leader(), 'first');
     const fail = await eventually('the state machine is stuck', () => failApply);
 
@@ -150,7 +150,7 @@ void t.test(
     for (let i = 0; i < 30; i++) await group.write(others[0]!, `value ${i}`);
     for (const other of others) {
       await group.write(other, 'last');
-      other.member.stateDurable(other.machine.flush());
+      other.member.stateDurable(other.stateMachine.flush());
       await eventually('the log is compacted', () => other.member.status().snapshotIndex > 20 || undefined);
     }
     group.drop = undefined;
@@ -160,7 +160,7 @@ void t.test(
     await member.failed;
     await group.crash(id);
     const again = await group.open(id);
-    t.ok(again.machine.values.includes('last'));
+    t.ok(again.stateMachine.values.includes('last'));
   },
 );
 
@@ -205,7 +205,7 @@ void t.test('writes and reads survive lost messages', async (t) => {
   group.drop = undefined;
   await group.write(await group.leader(), 'end');
   await group.agreeOn('end');
-  const { values } = group.follower().machine;
+  const { values } = group.follower().stateMachine;
   t.ok(written.length > 5, `${written.length} of 20 acknowledged`);
   t.strictSame(
     written.filter((value) => !values.includes(value)),

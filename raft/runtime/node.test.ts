@@ -9,7 +9,7 @@ void t.test('three members elect a leader, and both leader and follower accept w
   await group.write(leader, 'through the leader');
   await group.write(group.follower(), 'through a follower');
   await group.agreeOn('through a follower');
-  t.strictSame(leader.machine.values, ['through the leader', 'through a follower']);
+  t.strictSame(leader.stateMachine.values, ['through the leader', 'through a follower']);
   const status = leader.member.status();
   t.ok(status.lastLeaderChange?.reason, `last leader change: ${status.lastLeaderChange?.reason}`);
   t.ok(status.fsyncMaxMs > 0);
@@ -21,20 +21,20 @@ void t.test('a group of five works with two members down', async (t) => {
   for (const id of [(await group.leader()).id, group.follower().id]) await group.crash(id);
   await group.write(await group.leader(), 'three');
   await group.agreeOn('three');
-  t.strictSame(group.follower().machine.values, ['five', 'three']);
+  t.strictSame(group.follower().stateMachine.values, ['five', 'three']);
 });
 
 void t.test('a single member leads at once, even after a restart', async (t) => {
   const group = await startGroup(t, 1);
   const only = await group.leader();
   for (let i = 0; i < 20; i++) await group.write(only, `value ${i}`);
-  only.machine.flush();
+  only.stateMachine.flush();
   await group.write(only, 'not flushed');
   await group.crash(only.id);
   const again = await group.open(only.id);
   await group.leader();
-  await eventually('replay', () => again.machine.values.includes('not flushed') || undefined);
-  t.equal(again.machine.values.length, 21, 'each value is applied once');
+  await eventually('replay', () => again.stateMachine.values.includes('not flushed') || undefined);
+  t.equal(again.stateMachine.values.length, 21, 'each value is applied once');
 });
 
 void t.test('repeated kills of the leader lose no acknowledged write', async (t) => {
@@ -46,7 +46,7 @@ void t.test('repeated kills of the leader lose no acknowledged write', async (t)
       await group.write(leader, `${round}/${i}`);
       acknowledged.push(`${round}/${i}`);
     }
-    if (round % 2 === 0) leader.machine.flush();
+    if (round % 2 === 0) leader.stateMachine.flush();
     const killedAt = systemClock.monotonicMs();
     await group.crash(leader.id);
     const next = await group.leader();
@@ -57,9 +57,9 @@ void t.test('repeated kills of the leader lose no acknowledged write', async (t)
     await group.open(leader.id);
   }
   await group.agreeOn('after 4');
-  for (const { machine } of group.live.values()) {
+  for (const { stateMachine } of group.live.values()) {
     t.strictSame(
-      machine.values.filter((value) => !value.startsWith('after')),
+      stateMachine.values.filter((value) => !value.startsWith('after')),
       acknowledged,
     );
   }
@@ -73,7 +73,7 @@ void t.test('killing all members loses no acknowledged write', async (t) => {
   await Promise.all(ids.map((id) => group.open(id)));
   await group.write(await group.leader(), 'after');
   await group.agreeOn('after');
-  for (const { machine } of group.live.values()) t.strictSame(machine.values, ['before', 'after']);
+  for (const { stateMachine } of group.live.values()) t.strictSame(stateMachine.values, ['before', 'after']);
 });
 
 void t.test('a follower that lags too far gets a snapshot, and needs no second one after a crash', async (t) => {
@@ -85,18 +85,19 @@ void t.test('a follower that lags too far gets a snapshot, and needs no second o
   const leader = await group.leader();
   for (let i = 0; i < 200; i++) {
     await group.write(leader, `value ${i}`);
-    if (i % 20 === 0) for (const { machine, member } of group.live.values()) member.stateDurable(machine.flush());
+    if (i % 20 === 0)
+      for (const { stateMachine, member } of group.live.values()) member.stateDurable(stateMachine.flush());
   }
   t.ok(leader.member.status().snapshotIndex > 50, 'the leader has compacted its log');
   let late = await group.open(id);
   await group.agreeOn('value 199');
-  t.equal(late.machine.restores, 1);
+  t.equal(late.stateMachine.restores, 1);
   await group.write(late, 'more');
   await group.crash(id);
   late = await group.open(id);
   await group.agreeOn('more');
-  t.equal(late.machine.restores, 0, 'the restart needed no snapshot');
-  t.equal(new Set(late.machine.values).size, late.machine.values.length, 'each value once');
+  t.equal(late.stateMachine.restores, 0, 'the restart needed no snapshot');
+  t.equal(new Set(late.stateMachine.values).size, late.stateMachine.values.length, 'each value once');
 });
 
 void t.test('after readBarrier, even a follower has applied all earlier writes', async (t) => {
@@ -106,7 +107,7 @@ void t.test('after readBarrier, even a follower has applied all earlier writes',
     await group.write(leader, `value ${i}`);
     const follower = group.follower();
     const indexes = await Promise.all([follower.member.readBarrier(), follower.member.readBarrier()]);
-    t.ok(follower.machine.values.includes(`value ${i}`), 'the follower has applied the write');
+    t.ok(follower.stateMachine.values.includes(`value ${i}`), 'the follower has applied the write');
     t.equal(indexes[0], indexes[1], 'concurrent reads share one ReadIndex round');
   }
 });
@@ -151,7 +152,11 @@ void t.test('a member joins through a configuration change, and leaves', async (
   const none = new Uint8Array(0);
   leader.member.proposeConfChange({ transition: 'auto', changes: [{ type: 'add-voter', id }], data: none });
   await group.agreeOn('early');
-  t.equal(joined.machine.restores, 1, 'it got a snapshot, because the log does not contain the initial configuration');
+  t.equal(
+    joined.stateMachine.restores,
+    1,
+    'it got a snapshot, because the log does not contain the initial configuration',
+  );
   await eventually('four voters', () => joined.member.status().confState.voters.length === 4 || undefined);
   await group.crash(id);
   await group.write(leader, 'while it was down');
@@ -170,7 +175,7 @@ void t.test(
     for (let i = 0; i < 3; i++) await group.write(only, `value ${i}`);
     const inUse = new RegExp(`${only.dataDir} is in use by process ${process.pid}`);
     await t.rejects(group.open(only.id), { name: 'DataDirLockedError', message: inUse });
-    only.machine.flush();
+    only.stateMachine.flush();
     await group.crash(only.id);
     await t.rejects(group.open(only.id, { clusterId: '00000000000000c2' }), { name: 'WrongDataDirError' });
     const { readdir, truncate } = await import('node:fs/promises');

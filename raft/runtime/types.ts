@@ -17,8 +17,8 @@ export interface StateMachine {
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
    * A leader calls this before it appends a configuration change; all earlier ones are applied by then. Returning false
-   * refuses the change. An admitted change is applied, unless it is lost in a change of leader. The machine can detect
-   * a duplicate proposal by the change's id.
+   * refuses the change. An admitted change is applied, unless it is lost in a change of leader. The state machine can
+   * detect a duplicate proposal by the change's id.
    */
   admitsConfChange?(change: ConfChange): boolean;
   /** Called when a configuration change is applied. `change.data` is the context that its proposer attached. */
@@ -73,7 +73,7 @@ export interface RaftNodeOptions {
   readonly peerMethods?: readonly Method[];
   /** 'existing' joins a cluster: the member waits for its leader */
   readonly initialState: 'new' | 'existing';
-  readonly machine: StateMachine;
+  readonly stateMachine: StateMachine;
   readonly tls?: TlsFiles;
   /** default 100 */
   readonly heartbeatMs: number;

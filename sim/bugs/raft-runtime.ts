@@ -216,7 +216,7 @@ export const runtimeBugs: readonly Bug[] = [
         replace: 'if (durable >= mark.index) return mark.index;',
       },
       {
-        file: 'store/etcd/state-machine/store-machine.ts',
+        file: 'store/etcd/state-machine/store-state-machine.ts',
         find: '      if (entry.index <= state.appliedIndex) continue;\n',
         replace: '',
       },

@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-const machine = 'store/etcd/state-machine/store-machine.ts';
+const stateMachine = 'store/etcd/state-machine/store-state-machine.ts';
 const mvcc = 'store/mvcc/mvcc-store.ts';
 
 /** Deliberate bugs in the store's handling of revisions, compaction and leases. */
@@ -32,7 +32,7 @@ export const mvccBugs: readonly Bug[] = [
         replace: 'const stale = expiry !== undefined && lease !== undefined && observer.isCurrent(id);',
       },
       {
-        file: machine,
+        file: stateMachine,
         find: '      leaseEnded: (id) => this.#listener.leaseEnded(id),\n      alarmChanged',
         replace: `      leaseEnded: (id) => this.#listener.leaseEnded(id),
       isCurrent: (id) => this.#listener.isCurrent(id),

@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-const machine = 'store/etcd/state-machine/store-machine.ts';
+const stateMachine = 'store/etcd/state-machine/store-state-machine.ts';
 const proposer = 'store/etcd/driver/proposer.ts';
 
 /** Deliberate bugs in how the store applies proposals and makes its state durable. */
@@ -66,7 +66,7 @@ export const storeBugs: readonly Bug[] = [
     etcd: '17230',
     edits: [
       {
-        file: machine,
+        file: stateMachine,
         find: 'stage(recordKey(record), message);',
         replace: 'if (record.version > 0) stage(recordKey(record), message);',
       },
@@ -184,12 +184,12 @@ export const storeBugs: readonly Bug[] = [
     what: 'a snapshot wrongly claims to include entries that were applied while it was being opened',
     edits: [
       {
-        file: machine,
+        file: stateMachine,
         find: 'const index = value === undefined ? 0 : parseJson<number>(value);',
         replace: 'const index = value === undefined ? 0 : this.#state.appliedIndex;',
       },
       {
-        file: machine,
+        file: stateMachine,
         find: '    await this.#writer.flush();\n    const snapshot',
         replace: '    const snapshot',
       },

@@ -21,8 +21,8 @@ const ends: Readonly<Record<string, End>> = {
 const withPressure = (platform: MemberPlatform, pressure: () => Promise<void> | undefined): MemberPlatform => ({
   ...platform,
   openRaft: (options) => {
-    const apply = options.machine.apply.bind(options.machine);
-    options.machine.apply = (entries) => apply(entries) ?? pressure();
+    const apply = options.stateMachine.apply.bind(options.stateMachine);
+    options.stateMachine.apply = (entries) => apply(entries) ?? pressure();
     return platform.openRaft(options);
   },
 });

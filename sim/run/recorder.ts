@@ -1,5 +1,5 @@
 import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
-import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
+import { StoreStateMachine } from '../../store/etcd/state-machine/store-state-machine.ts';
 import type { Commit, StoreEvent } from '../../store/mvcc/types.ts';
 import type { MvccStore } from '../../store/mvcc/mvcc-store.ts';
 import type {
@@ -88,8 +88,8 @@ export class Recorder {
     return {
       ...platform,
       openRaft: (options) => {
-        const { machine } = options;
-        if (machine instanceof StoreMachine) this.#tapMachine(machine, place);
+        const { stateMachine } = options;
+        if (stateMachine instanceof StoreStateMachine) this.#tapStateMachine(stateMachine, place);
         return platform.openRaft(options);
       },
     };
@@ -112,12 +112,12 @@ export class Recorder {
     return this.revisions.at(-1)?.revision ?? 1;
   }
 
-  #tapMachine(machine: StoreMachine, place: number): void {
-    const apply = machine.apply.bind(machine);
+  #tapStateMachine(stateMachine: StoreStateMachine, place: number): void {
+    const apply = stateMachine.apply.bind(stateMachine);
     let store: MvccStore | undefined;
     let ends = new Map<number, bigint>();
-    machine.apply = (entries) => {
-      const { mvcc } = machine.state;
+    stateMachine.apply = (entries) => {
+      const { mvcc } = stateMachine.state;
       // restoring a snapshot replaces the MvccStore, so hook the new one
       if (mvcc !== store) {
         store = mvcc;

@@ -11,7 +11,7 @@ import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts'
 import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 import { openMember } from '../../store/etcd/member/open-member.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
-import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
+import { StoreStateMachine } from '../../store/etcd/state-machine/store-state-machine.ts';
 import { type EventQueue, ProcessLifetime } from './event-queue.ts';
 import { observedCore } from './observed-core.ts';
 import { peerCalls } from './peer-calls.ts';
@@ -77,7 +77,7 @@ export class ClusterMember implements SimMember {
   #process: ProcessLifetime | undefined;
   #transport: SimTransport | undefined;
   #server: SimServer | undefined;
-  #machine: StoreMachine | undefined;
+  #stateMachine: StoreStateMachine | undefined;
 
   constructor(sim: MemberHost, place: Place, options: Omit<EtcdMemberOptions, 'log'>) {
     this.#sim = sim;
@@ -101,7 +101,7 @@ export class ClusterMember implements SimMember {
   }
 
   get storeState(): StoreState | undefined {
-    return this.life === 'running' && this.#machine !== undefined ? storeStateOf(this.#machine) : undefined;
+    return this.life === 'running' && this.#stateMachine !== undefined ? storeStateOf(this.#stateMachine) : undefined;
   }
 
   start(): void {
@@ -208,7 +208,7 @@ export class ClusterMember implements SimMember {
     this.#server = undefined;
     this.etcd = undefined;
     this.view = undefined;
-    this.#machine = undefined;
+    this.#stateMachine = undefined;
   }
 
   #platform(process: ProcessLifetime): MemberPlatform {
@@ -245,7 +245,7 @@ export class ClusterMember implements SimMember {
     random: MemberPlatform['random'],
   ): ReturnType<MemberPlatform['openRaft']> {
     this.id = raftOptions.id;
-    if (raftOptions.machine instanceof StoreMachine) this.#machine = raftOptions.machine;
+    if (raftOptions.stateMachine instanceof StoreStateMachine) this.#stateMachine = raftOptions.stateMachine;
     const disk = this.disk.of(process);
     return openRaftNode(raftOptions, {
       clock,

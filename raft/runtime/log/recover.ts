@@ -64,9 +64,9 @@ export async function recover(
     const snapshots = await SnapshotStore.open(join(options.dataDir, 'snap'), fsync, log, platform.disk);
     const lastIndex = state.entries.at(-1)?.index ?? state.mark.logStart.index;
     const extent = { mark: state.mark, lastIndex, bytes: wal.bytes };
-    await checkAgainstState(options.dataDir, extent, options.machine.durableIndex, snapshots);
-    const applied = await restoreMachine(options, state, snapshots, log);
-    await snapshots.prune(options.machine.durableIndex);
+    await checkAgainstState(options.dataDir, extent, options.stateMachine.durableIndex, snapshots);
+    const applied = await restoreStateMachine(options, state, snapshots, log);
+    await snapshots.prune(options.stateMachine.durableIndex);
     const fields = { created, logStart: state.mark.logStart.index, lastIndex, applied, commit: state.hardState.commit };
     log.info(fields, created ? 'created a new log' : 'read the log');
     return { wal, state, snapshots, applied, appliedChanges: changesBetween(state, applied) };
@@ -76,18 +76,18 @@ export async function recover(
   }
 }
 
-async function restoreMachine(
-  { machine }: RaftNodeOptions,
+async function restoreStateMachine(
+  { stateMachine }: RaftNodeOptions,
   { mark }: WalState,
   snapshots: SnapshotStore,
   log: Log,
 ): Promise<LogIndex> {
-  const durable = machine.durableIndex;
+  const durable = stateMachine.durableIndex;
   if (durable >= mark.index) return durable;
   if (mark.kind === 'boot') return mark.index;
   log.info({ index: mark.index, durable }, 'restoring the state machine from the snapshot file');
   const { meta, chunks } = await snapshots.load(mark.index);
-  await machine.restore(meta, chunks);
+  await stateMachine.restore(meta, chunks);
   return mark.index;
 }
 

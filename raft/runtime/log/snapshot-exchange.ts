@@ -16,7 +16,7 @@ const sendsMax = 2;
 const followUpMs = 30_000;
 
 export interface SnapshotExchangeHost {
-  readonly machine: StateMachine;
+  readonly stateMachine: StateMachine;
   readonly snapshots: SnapshotStore;
   transport(): PeerTransport;
   appliedIndex(): LogIndex;
@@ -107,12 +107,12 @@ export class SnapshotExchange {
   }
 
   async #send(offer: Message): Promise<void> {
-    const { machine, log, faultPoint } = this.#host;
+    const { stateMachine, log, faultPoint } = this.#host;
     await faultPoint?.('raftBeforeSendSnap');
     const applied = this.#host.appliedIndex();
     const given = this.#host.lastGivenIndex();
     const appliedTerm = this.#host.termAt(applied);
-    const image = await machine.openSnapshot();
+    const image = await stateMachine.openSnapshot();
     try {
       // The state machine never sees no-op entries. If the snapshot includes the last entry that the machine has
       // received (`given`), it is also valid up to `applied`.

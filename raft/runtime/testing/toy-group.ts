@@ -10,12 +10,12 @@ import type { RaftMember } from '../member.ts';
 import { openRaftNode } from '../node.ts';
 import { RaftUnavailableError, type PeerAddress, type RaftNodeOptions } from '../types.ts';
 import type { DiskFault } from '../wal/wal.ts';
-import { ToyMachine } from './toy-machine.ts';
+import { ToyStateMachine } from './toy-state-machine.ts';
 
 export interface ToyNode {
   readonly id: NodeId;
   readonly dataDir: string;
-  readonly machine: ToyMachine;
+  readonly stateMachine: ToyStateMachine;
   readonly member: RaftMember;
   readonly port: number;
 }
@@ -61,8 +61,8 @@ export class ToyGroup {
     // not an ephemeral port: the kernel could give such a port to another process while the member is down
     const port = this.#ports.get(id) ?? (await freePort());
     const urls = [`http://127.0.0.1:${port}`];
-    const machine = new ToyMachine(dataDir);
-    machine.duringRestore = this.duringRestore && (() => this.duringRestore!(id));
+    const stateMachine = new ToyStateMachine(dataDir);
+    stateMachine.duringRestore = this.duringRestore && (() => this.duringRestore!(id));
     const member = await openRaftNode(
       {
         id,
@@ -72,7 +72,7 @@ export class ToyGroup {
         advertisePeerUrls: urls,
         initialMembers: this.addresses(),
         initialState: 'new',
-        machine,
+        stateMachine,
         heartbeatMs: 50,
         electionMs: 500,
         snapshotCount: 10_000,
@@ -87,7 +87,7 @@ export class ToyGroup {
         diskFault: (...of) => this.diskFault?.(id, ...of),
       },
     );
-    const node = { id, dataDir, machine, member, port };
+    const node = { id, dataDir, stateMachine, member, port };
     this.#ports.set(id, port);
     if (!this.#ids.includes(id)) this.#ids.push(id);
     this.live.set(id, node);
@@ -127,7 +127,7 @@ export class ToyGroup {
   async write(node: ToyNode, value: string, timeoutMs = defaultTimeoutMs): Promise<void> {
     let askAgainAt = 0;
     const isApplied = (): true | undefined => {
-      if (node.machine.values.includes(value)) return true;
+      if (node.stateMachine.values.includes(value)) return true;
       if (systemClock.monotonicMs() < askAgainAt) return undefined;
       try {
         node.member.propose(Buffer.from(value));
@@ -143,7 +143,7 @@ export class ToyGroup {
   /** Waits until all live members have applied `value`, and have applied the same number of values. */
   async agreeOn(value: string): Promise<void> {
     await eventually(`all hold ${value}`, () => {
-      const all = [...this.live.values()].map(({ machine }) => machine.values);
+      const all = [...this.live.values()].map(({ stateMachine }) => stateMachine.values);
       return all.every((values) => values.includes(value) && values.length === all[0]!.length) || undefined;
     });
   }

@@ -3,7 +3,7 @@ import type { AuthOptions } from '../options/auth-options.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
-import type { StoreMachine } from '../state-machine/store-machine.ts';
+import type { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { Authorizer } from './authorizer.ts';
 import { openTokens, unknownTokenOptions } from './open-tokens.ts';
@@ -29,10 +29,10 @@ interface AuthPlatform {
 export async function openAuthorizer(
   { auth = {}, log }: EtcdMemberOptions,
   { clock, random, passwords }: AuthPlatform,
-  machine: StoreMachine,
+  stateMachine: StoreStateMachine,
   catchUp: () => Promise<void>,
 ): Promise<Authorizer> {
-  const state = (): StoreState => machine.state;
+  const state = (): StoreState => stateMachine.state;
   const token = auth.token ?? authDefaults.token;
   const unknown = unknownTokenOptions(token);
   if (unknown.length > 0)

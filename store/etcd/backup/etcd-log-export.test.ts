@@ -5,8 +5,8 @@ import { silentLog } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { commandCodec, entryCodec } from '../state-machine/command.ts';
-import { noListener } from '../state-machine/machine-listener.ts';
-import { StoreMachine } from '../state-machine/store-machine.ts';
+import { noListener } from '../state-machine/state-machine-listener.ts';
+import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { exportAsEtcdLog } from './etcd-log-export.ts';
 import { etcdLog, recordsIn } from './real-etcd-log.ts';
 
@@ -24,16 +24,16 @@ void t.test(
       [entry(2, 1, 'a', 'b'), entry(3, 1, 'a', 'b')],
       [entry(5, 1, 'a', 'b'), entry(6, 2, 'c')],
     ]) {
-      const machine = await StoreMachine.open({
+      const stateMachine = await StoreStateMachine.open({
         backend,
         listener: noListener,
         clock: systemClock,
         log: silentLog,
         initialMembers: new Map(),
       });
-      exportAsEtcdLog(machine, folder);
-      await machine.apply(batch);
-      await machine.stop();
+      exportAsEtcdLog(stateMachine, folder);
+      await stateMachine.apply(batch);
+      await stateMachine.stop();
     }
     const file = readFileSync(join(folder, 'member', 'wal', '0000000000000000-0000000000000000.wal'));
     const entries = [...recordsIn(file)].map(({ data }) => etcdLog.entry.decode(data));

@@ -4,7 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import type { AppliedEntry } from '../../../raft/runtime/types.ts';
 import { commandCodec, entryCodec } from '../state-machine/command.ts';
-import type { StoreMachine } from '../state-machine/store-machine.ts';
+import type { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
@@ -27,7 +27,7 @@ function requestOf(command: Uint8Array | undefined): Uint8Array {
  * robustness suite reads the history there. The file grows without a bound, so this is only for tests. Restoring a
  * snapshot leaves a gap in the file, which the suite fills from the other members' files.
  */
-export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
+export function exportAsEtcdLog(stateMachine: StoreStateMachine, dataDir: string): void {
   const folder = join(dataDir, 'member', 'wal');
   const file = join(folder, '0000000000000000-0000000000000000.wal');
   mkdirSync(folder, { recursive: true });
@@ -47,14 +47,14 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
     }).flat();
   };
 
-  const apply = machine.apply.bind(machine);
-  const restore = machine.restore.bind(machine);
-  let last = machine.state.appliedIndex;
-  machine.restore = async (meta, chunks) => {
+  const apply = stateMachine.apply.bind(stateMachine);
+  const restore = stateMachine.restore.bind(stateMachine);
+  let last = stateMachine.state.appliedIndex;
+  stateMachine.restore = async (meta, chunks) => {
     await restore(meta, chunks);
     last = meta.index;
   };
-  machine.apply = (entries: readonly AppliedEntry[]) => {
+  stateMachine.apply = (entries: readonly AppliedEntry[]) => {
     const frames: Uint8Array[][] = [];
     const inBatch = new Set<string>();
     for (const { index, data } of entries.filter((entry) => entry.index > last)) {
@@ -62,7 +62,7 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
       while (++last < index) frames.push(framesOf(last, []));
       const { session, sequence, commands } = entryCodec.decode(data);
       const isRepeated =
-        inBatch.has(`${session}/${sequence}`) || machine.state.sessions.seen(idToHex(session), sequence);
+        inBatch.has(`${session}/${sequence}`) || stateMachine.state.sessions.seen(idToHex(session), sequence);
       inBatch.add(`${session}/${sequence}`);
       frames.push(framesOf(index, isRepeated ? [] : commands));
     }

@@ -27,8 +27,8 @@ async function logWritten({ node, clock }: MemberContext): Promise<void> {
 }
 
 const checks: Readonly<Record<string, Check>> = {
-  data_corruption: ({ machine }) =>
-    alarmsOf(machine.state, corrupt).length > 0 ? 'alarm activated: CORRUPT' : undefined,
+  data_corruption: ({ stateMachine }) =>
+    alarmsOf(stateMachine.state, corrupt).length > 0 ? 'alarm activated: CORRUPT' : undefined,
   serializable_read: () => undefined,
   linearizable_read: (context) =>
     Promise.all([context.barrier.wait(), logWritten(context)]).then(() => undefined, messageOf),
@@ -39,7 +39,7 @@ const checksOf = { livez: ['serializable_read'], readyz: Object.keys(checks) } a
 /** `/health`, the endpoint of etcd's older clients and of load balancers */
 export async function health(context: MemberContext, query: URLSearchParams): Promise<HttpAnswer> {
   const excluded = new Set(query.getAll('exclude'));
-  const [alarm] = alarmsOf(context.machine.state)
+  const [alarm] = alarmsOf(context.stateMachine.state)
     .map(({ alarm: kind }) => alarmNames[kind] ?? 'UNKNOWN')
     .filter((name) => !excluded.has(name));
   let reason = alarm === undefined ? '' : `ALARM ${alarm}`;

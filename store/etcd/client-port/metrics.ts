@@ -51,14 +51,16 @@ function more(
   context: MemberContext,
   { leaderChangesByReason, id }: Pick<MemberDescription, 'leaderChangesByReason' | 'id'>,
 ): string {
-  const { proposer, limits, counts, machine, node } = context;
+  const { proposer, limits, counts, stateMachine, node } = context;
   const { receivedBytes, sentBytes } = counts.traffic();
   const [major, minor] = storageVersion.split('.');
   const changes = Object.entries(leaderChangesByReason).map(([reason, n]) => [{ reason }, n] as const);
   return [
     metric('kuorum_raft_leader_changes_total', 'counter', 'Times this member became leader, by reason.', changes),
     ...(['put', 'delete', 'range', 'txn'] as const).map((kind) =>
-      metric(`etcd_mvcc_${kind}_total`, 'counter', `Number of ${kind} operations.`, [[{}, machine.operations[kind]]]),
+      metric(`etcd_mvcc_${kind}_total`, 'counter', `Number of ${kind} operations.`, [
+        [{}, stateMachine.operations[kind]],
+      ]),
     ),
     metric('etcd_server_version', 'gauge', 'Version of the API served.', [[{ server_version: etcdVersion }, 1]]),
     metric('etcd_cluster_version', 'gauge', 'Version of the cluster.', [[{ cluster_version: `${major}.${minor}` }, 1]]),
@@ -82,7 +84,7 @@ function more(
     histogram(
       'etcd_disk_backend_commit_duration_seconds',
       'Time taken to write a batch of changes to the store.',
-      machine.writeDurations,
+      stateMachine.writeDurations,
     ),
   ].join('');
 }

@@ -5,7 +5,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 export const idLabel = (id: string): string => id.replace(/^0+/, '');
 
 /** Returns the metrics of the traffic between members, with etcd's metric names and labels. */
-export function peerMetrics({ node, machine }: MemberContext): string {
+export function peerMetrics({ node, stateMachine }: MemberContext): string {
   const Local = idLabel(node.id);
   const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: idLabel(id), traffic }));
   const counter = (
@@ -39,7 +39,7 @@ export function peerMetrics({ node, machine }: MemberContext): string {
       'etcd_network_known_peers',
       'gauge',
       'The members of the cluster.',
-      [...machine.state.members.keys()].map((id) => [{ Local, Remote: idLabel(id) }, 1]),
+      [...stateMachine.state.members.keys()].map((id) => [{ Local, Remote: idLabel(id) }, 1]),
     ),
   ].join('');
 }

@@ -33,7 +33,7 @@ export class CorruptionCheck {
   }
 
   start({ everyMs, afterCompactionEveryMs }: CorruptionCheckTimes): () => void {
-    const { clock, machine } = this.#context;
+    const { clock, stateMachine } = this.#context;
     const stops: (() => void)[] = [];
     if (everyMs > 0) {
       stops.push(
@@ -44,7 +44,7 @@ export class CorruptionCheck {
     if (afterCompactionEveryMs > 0) {
       stops.push(
         clock.every(afterCompactionEveryMs, () => {
-          if (machine.state.mvcc.compactRevision > this.#checkedCompaction) void this.#maybeCheck();
+          if (stateMachine.state.mvcc.compactRevision > this.#checkedCompaction) void this.#maybeCheck();
         }),
       );
     }
@@ -58,20 +58,20 @@ export class CorruptionCheck {
    * ran alone can have different entries under the leader's terms and indexes. Raft does not notice that.
    */
   #maybeCheckNewContacts(): void {
-    const { node, machine, clock } = this.#context;
+    const { node, stateMachine, clock } = this.#context;
     if (node.standing.role !== 'leader') {
       this.#checkedAtMs = -Infinity;
       return;
     }
     const newMs = clock.monotonicMs() - this.#checkedAtMs + newContactMs;
-    if ([...machine.state.members.keys()].some((id) => (node.connectedMs(id) ?? Infinity) < newMs))
+    if ([...stateMachine.state.members.keys()].some((id) => (node.connectedMs(id) ?? Infinity) < newMs))
       void this.#maybeCheck();
   }
 
   async #maybeCheck(): Promise<void> {
-    const { node, machine, log, clock } = this.#context;
-    const alone = machine.state.members.size < 2;
-    if (this.#checking || alone || node.status().role !== 'leader' || machine.state.mvcc.revision === 1) return;
+    const { node, stateMachine, log, clock } = this.#context;
+    const alone = stateMachine.state.members.size < 2;
+    if (this.#checking || alone || node.status().role !== 'leader' || stateMachine.state.mvcc.revision === 1) return;
     this.#checking = true;
     this.#checkedAtMs = clock.monotonicMs();
     try {
@@ -85,15 +85,15 @@ export class CorruptionCheck {
 
   /** Runs one pass on the leader. Resolves with the result after it has raised the necessary alarms. */
   async check(): Promise<Verdict> {
-    const { machine, log } = this.#context;
+    const { stateMachine, log } = this.#context;
     for (let attempt = 1; ; attempt++) {
       await waitForCleanup(this.#context);
       const { own, verdict } = await compare(
         this.#context.node.id,
-        () => machine.state,
+        () => stateMachine.state,
         (hash) => this.#ask(hash),
       );
-      const members = machine.state.members.size;
+      const members = stateMachine.state.members.size;
       if (verdict.kind !== 'same') {
         await this.#raise(verdict, own);
         return verdict;
@@ -109,16 +109,16 @@ export class CorruptionCheck {
   }
 
   async #ask({ id: own, revision, compactRevision }: MemberHash): Promise<MemberHash[]> {
-    const { machine, askPeer, clusterId } = this.#context;
-    const others = [...machine.state.members.keys()].filter((id) => id !== own);
+    const { stateMachine, askPeer, clusterId } = this.#context;
+    const others = [...stateMachine.state.members.keys()].filter((id) => id !== own);
     const request = { clusterId: idToHex(clusterId), revision, compactRevision, waitMs: peerWaitMs };
     const answers = await Promise.all(others.map((id) => askPeer.hash(id, request)));
     return answers.filter((answer) => answer !== undefined);
   }
 
   async #raise(verdict: Exclude<Verdict, { kind: 'same' }>, { revision, compactRevision }: MemberHash): Promise<void> {
-    const { machine, log, proposer } = this.#context;
-    const nameOf = (id: string): string => machine.state.members.get(id)?.name ?? '';
+    const { stateMachine, log, proposer } = this.#context;
+    const nameOf = (id: string): string => stateMachine.state.members.get(id)?.name ?? '';
     const at = { revision, compactRevision };
     if (verdict.kind === 'odd') {
       for (const id of verdict.members) {
@@ -132,7 +132,7 @@ export class CorruptionCheck {
       log.error({ groups, ...at }, 'the data of the members differs, and no majority agrees on it');
     }
     for (const id of verdict.kind === 'odd' ? verdict.members : [everybody]) {
-      if (machine.state.alarms.has(`${id}/${alarmKind.corrupt}`)) continue;
+      if (stateMachine.state.alarms.has(`${id}/${alarmKind.corrupt}`)) continue;
       const alarm = { action: alarmAction.activate, memberID: idToBigint(id), alarm: alarmKind.corrupt };
       await proposer.submit({ alarm });
     }

@@ -33,17 +33,17 @@ export const hashScheme = fingerprint();
  * Throws if it has already compacted past the requested revision.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
-  const { machine, clock, node, clusterId } = context;
+  const { stateMachine, clock, node, clusterId } = context;
   if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');
   const deadlineMs = clock.monotonicMs() + Math.min(request.waitMs, waitMsMax);
   const behind = (): boolean => {
-    const { revision, compactRevision, compactPending } = machine.state.mvcc;
+    const { revision, compactRevision, compactPending } = stateMachine.state.mvcc;
     return revision < request.revision || compactRevision < request.compactRevision || compactPending;
   };
-  while (behind() && !machine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
+  while (behind() && !stateMachine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
   // refuse, because `hash` would first finish the compaction's clean-up synchronously and block all other work
-  if (machine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
-  const { mvcc } = machine.state;
+  if (stateMachine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
+  const { mvcc } = stateMachine.state;
   const { hash, revision, compactRevision } = mvcc.hash(Math.min(request.revision, mvcc.revision));
   return { id: node.id, hash, revision, compactRevision, scheme: hashScheme };
 }

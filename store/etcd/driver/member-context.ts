@@ -13,7 +13,7 @@ import type { AskPeer } from './ask-peer.ts';
 import type { Proposer } from './proposer.ts';
 import type { ReadBarrier } from './read-barrier.ts';
 import type { ServingStatuses } from './serving-status.ts';
-import type { StoreMachine } from '../state-machine/store-machine.ts';
+import type { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 
 export interface MemberLimits {
@@ -32,7 +32,7 @@ export interface MemberContext {
   /** the cluster id computed from the command-line flags; set only after a restore, which changes `clusterId` */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
-  readonly machine: StoreMachine;
+  readonly stateMachine: StoreStateMachine;
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
   /** lets one large range read work per event loop turn, so that many delay heartbeats no more than one does */
@@ -55,7 +55,7 @@ export interface MemberContext {
   readonly diskBytes: () => number;
 }
 
-export function headerOf(context: MemberContext, revision = context.machine.state.mvcc.revision): ResponseHeader {
+export function headerOf(context: MemberContext, revision = context.stateMachine.state.mvcc.revision): ResponseHeader {
   const { clusterId, memberId, node } = context;
   return { clusterId, memberId, revision, raftTerm: node.standing.term };
 }

@@ -5,7 +5,7 @@ import type { RaftNode } from '../../../raft/runtime/types.ts';
 import { type LooseCommand, commandCodec, entryCodec, type EntryIdentity } from '../state-machine/command.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { sessionWindow } from '../state-machine/sessions.ts';
-import type { Outcome } from '../state-machine/machine-listener.ts';
+import type { Outcome } from '../state-machine/state-machine-listener.ts';
 
 export interface ProposerOptions {
   /** a random id that is new at each start of the member */

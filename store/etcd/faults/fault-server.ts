@@ -9,7 +9,7 @@ import { type MemberPlatform, systemMemberPlatform } from '../member/member-plat
 import { openRaftNode, type RaftNodeHooks } from '../../../raft/runtime/node.ts';
 import type { RaftNode, RaftNodeOptions } from '../../../raft/runtime/types.ts';
 import { exportAsEtcdLog } from '../backup/etcd-log-export.ts';
-import type { StoreMachine } from '../state-machine/store-machine.ts';
+import type { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { type FaultPoint, faultPointNames, FaultPoints } from './fault-points.ts';
 import { faultyBackend } from './faulty-backend.ts';
@@ -68,7 +68,7 @@ export async function memberPlatformWithFaults(
 ): Promise<MemberPlatform> {
   const address = process.env['GOFAIL_HTTP'];
   const openRaft = (options: RaftNodeOptions, hooks?: RaftNodeHooks): Promise<RaftNode> => {
-    if (process.env['KUORUM_EXPORT_ETCD_WAL']) exportAsEtcdLog(options.machine as StoreMachine, dataDir());
+    if (process.env['KUORUM_EXPORT_ETCD_WAL']) exportAsEtcdLog(options.stateMachine as StoreStateMachine, dataDir());
     return openRaftNode(options, { ...hooks, dropMessage: isCutOff });
   };
   if (address === undefined || address === '') return { ...systemMemberPlatform, openRaft };

@@ -7,23 +7,23 @@ import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import type { Backend } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import { jsonValue, metaKey } from '../state-machine/records.ts';
-import { noListener } from '../state-machine/machine-listener.ts';
-import { StoreMachine } from '../state-machine/store-machine.ts';
+import { noListener } from '../state-machine/state-machine-listener.ts';
+import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { lockRaftDir } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { assert } from '../../../base/assert.ts';
 import { readLockedSurvivor } from './survivor.ts';
 
 async function applyDurably(backend: Backend, entries: readonly Entry[], log: Log): Promise<void> {
   const options = { backend, listener: noListener, clock: systemClock, log, initialMembers: new Map() };
-  const machine = await StoreMachine.open(options);
+  const stateMachine = await StoreStateMachine.open(options);
   try {
     for (const entry of entries) {
-      if (entry.type === 'conf-change') machine.applyConfChange(entry.index, decodeConfChange(entry.data));
-      else await machine.apply([entry]);
+      if (entry.type === 'conf-change') stateMachine.applyConfChange(entry.index, decodeConfChange(entry.data));
+      else await stateMachine.apply([entry]);
     }
-    await machine.sync();
+    await stateMachine.sync();
   } finally {
-    await machine.stop();
+    await stateMachine.stop();
   }
 }
 

@@ -20,7 +20,7 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   let disk = 500 * mib;
   let runs = 0;
   let fails = false;
-  const machine = {
+  const stateMachine = {
     state,
     stopped: false,
     compactBackend: () => {
@@ -30,7 +30,7 @@ void t.test('startDiskReclaimer rewrites files that waste space, but does not re
   };
   const stop = startDiskReclaimer({
     clock,
-    machine,
+    stateMachine,
     log: silentLog,
     diskBytes: () => disk,
   } as unknown as MemberContext);

@@ -15,7 +15,7 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
  * Reclaims disk space after compactions, in the background. LevelDB reclaims space by itself only in key ranges that
  * get new writes; this function handles the other ranges.
  */
-export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
+export function startDiskReclaimer({ clock, stateMachine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;
   /** the unused bytes that the last rewrite could not free */
   let leftBytes = 0;
@@ -24,9 +24,9 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     busy = true;
     const before = diskBytes();
     try {
-      await machine.compactBackend();
-      leftBytes = diskBytes() - machine.state.mvcc.sizeBytes;
-      log.info({ diskBytes: before, inUseBytes: machine.state.mvcc.sizeBytes }, 'rewrote the files of the store');
+      await stateMachine.compactBackend();
+      leftBytes = diskBytes() - stateMachine.state.mvcc.sizeBytes;
+      log.info({ diskBytes: before, inUseBytes: stateMachine.state.mvcc.sizeBytes }, 'rewrote the files of the store');
     } catch (error) {
       log.warn({ err: error }, 'could not rewrite the files of the store');
     } finally {
@@ -35,8 +35,8 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
     }
   };
   return clock.every(checkEveryMs, () => {
-    const { sizeBytes, compactPending } = machine.state.mvcc;
-    if (busy || compactPending || machine.stopped) return;
+    const { sizeBytes, compactPending } = stateMachine.state.mvcc;
+    if (busy || compactPending || stateMachine.stopped) return;
     const unusedBytes = diskBytes() - sizeBytes;
     // `diskBytes` reports freed space late, so keep lowering `leftBytes` after a rewrite
     leftBytes = Math.min(leftBytes, unusedBytes);

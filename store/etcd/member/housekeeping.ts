@@ -13,7 +13,7 @@ export function startHousekeeping(
   context: MemberContext,
   { autoCompaction, corruptionCheck = memberDefaults.corruptionCheck }: EtcdMemberOptions,
 ): () => void {
-  const { clock, log, node, machine, proposer } = context;
+  const { clock, log, node, stateMachine, proposer } = context;
   const stops = [startNoSpaceAlarmClearer(context), startDiskReclaimer(context)];
   if (context.askPeer.canAsk) stops.push(new CorruptionCheck(context).start(corruptionCheck));
   if (autoCompaction !== undefined) {
@@ -21,7 +21,7 @@ export function startHousekeeping(
       clock,
       log,
       leads: () => node.status().role === 'leader',
-      revision: () => machine.state.mvcc.revision,
+      revision: () => stateMachine.state.mvcc.revision,
       compact: (revision) => proposer.submit({ compact: { revision } }),
     });
     stops.push(() => compactor.stop());

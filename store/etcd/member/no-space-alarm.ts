@@ -16,7 +16,7 @@ const clearBelow = 0.9;
  * quota and has shrunk. Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
-  const { clock, machine, node, limits, log, proposer, space } = context;
+  const { clock, stateMachine, node, limits, log, proposer, space } = context;
   let clearing = false;
   let wasFull = false;
   const own = `${node.id}/${alarmKind.noSpace}`;
@@ -39,12 +39,12 @@ export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
     }
   };
   return clock.every(checkEveryMs, () => {
-    const raised = [...machine.state.alarms].filter((name) => name.endsWith(`/${alarmKind.noSpace}`));
-    const { sizeBytes } = machine.state.mvcc;
+    const raised = [...stateMachine.state.alarms].filter((name) => name.endsWith(`/${alarmKind.noSpace}`));
+    const { sizeBytes } = stateMachine.state.mvcc;
     const hasSpaceAt = (bytes: number): boolean =>
       limits.quotaBackendBytes < 0 || bytes < limits.quotaBackendBytes * clearBelow;
     const hasSpace = hasSpaceAt(sizeBytes);
-    wasFull = raised.length > 0 && (wasFull || !hasSpace || !hasSpaceAt(machine.bytesAtNoSpace));
+    wasFull = raised.length > 0 && (wasFull || !hasSpace || !hasSpaceAt(stateMachine.bytesAtNoSpace));
     if (clearing || raised.length === 0 || !hasSpace) return;
     const leads = node.status().role === 'leader';
     const names = raised.filter((name) => (name === own && space.raisedHere) || (leads && wasFull));

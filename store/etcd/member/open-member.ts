@@ -37,8 +37,8 @@ import { JoinTracker } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
-import type { MachineListener } from '../state-machine/machine-listener.ts';
-import { StoreMachine } from '../state-machine/store-machine.ts';
+import type { StateMachineListener } from '../state-machine/state-machine-listener.ts';
+import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { failOnClusterIdMismatch } from '../peers/strangers.ts';
 import { WatchHub } from '../watches/watch-hub.ts';
 
@@ -79,7 +79,7 @@ class Member implements EtcdMember {
   readonly #membership: Membership;
   readonly #arrival: JoinTracker;
   readonly #serving = new ServingStatuses();
-  #machine!: StoreMachine;
+  #stateMachine!: StoreStateMachine;
   #hub!: WatchHub;
   #lessor!: Lessor;
   #auth!: Authorizer;
@@ -109,7 +109,7 @@ class Member implements EtcdMember {
     this.#membership = this.#makeMembership(identity);
     this.#arrival = new JoinTracker({
       id: this.id,
-      state: () => this.#machine.state,
+      state: () => this.#stateMachine.state,
       clock: this.#clock,
       timeoutMs: this.#requestTimeoutMs,
       signal: this.#ending.signal,
@@ -119,7 +119,7 @@ class Member implements EtcdMember {
 
   async start(bootstrap: MemberIdentity): Promise<void> {
     const { log } = this.#options;
-    this.#machine = await StoreMachine.open({
+    this.#stateMachine = await StoreStateMachine.open({
       backend: this.#backend,
       listener: this.#listener(),
       clock: this.#clock,
@@ -129,16 +129,18 @@ class Member implements EtcdMember {
       slowApplyMs: this.#options.slowApplyMs,
       storeSyncMs: this.#options.storeSyncMs,
     });
-    checkOwner(this.#options, bootstrap, this.#machine.state.members);
+    checkOwner(this.#options, bootstrap, this.#stateMachine.state.members);
     this.#arrival.check();
     await this.#checkAtStart();
-    this.#hub = new WatchHub(() => this.#machine.state.mvcc, this.#clock);
+    this.#hub = new WatchHub(() => this.#stateMachine.state.mvcc, this.#clock);
     this.#lessor = this.#makeLessor();
     this.#lessor.extendAll();
-    this.#auth = await openAuthorizer(this.#options, this.#platform, this.#machine, () => this.#started.barrier.wait());
+    this.#auth = await openAuthorizer(this.#options, this.#platform, this.#stateMachine, () =>
+      this.#started.barrier.wait(),
+    );
     const node = await this.#platform
       .openRaft(this.#raftOptions(bootstrap))
-      .catch((error: unknown) => explainForeignLog(error, this.#machine.state, this.#options.dataDir));
+      .catch((error: unknown) => explainForeignLog(error, this.#stateMachine.state, this.#options.dataDir));
     this.#node = node;
     void node.failed.then((error) => this.#failure.tell(error));
     this.#proposer.start(node);
@@ -205,7 +207,7 @@ class Member implements EtcdMember {
     await this.#port?.close(stopGraceMs);
     await this.#node?.stop();
     try {
-      await this.#machine?.stop();
+      await this.#stateMachine?.stop();
     } finally {
       await this.#backend.close();
     }
@@ -216,13 +218,13 @@ class Member implements EtcdMember {
     if (!corruptionCheck.initial) return;
     const { id: memberId, clusterId } = this;
     const callPeer = this.#platform.callPeer?.(peerTls);
-    const { state } = this.#machine;
+    const { state } = this.#stateMachine;
     const own = { memberId, clusterId, dataDir: this.#options.dataDir };
     const refuse = (): Promise<void> => refuseIfRemoved(own, state.members, callPeer);
     await checkAtStart({ options: this.#options, memberId, clusterId, state, callPeer, refuseIfRemoved: refuse });
   }
 
-  #listener(): MachineListener {
+  #listener(): StateMachineListener {
     return {
       applied: (session, entry, outcomes) => this.#proposer.applied(session, entry, outcomes),
       repeated: (session, entry) => this.#proposer.repeated(session, entry),
@@ -253,7 +255,7 @@ class Member implements EtcdMember {
     return new Lessor({
       clock: this.#clock,
       log: this.#options.log,
-      leases: () => this.#machine.state.mvcc.leases,
+      leases: () => this.#stateMachine.state.mvcc.leases,
       leadingTerm: () => {
         const standing = this.#node?.standing;
         return standing?.role === 'leader' ? standing.term : undefined;
@@ -274,7 +276,7 @@ class Member implements EtcdMember {
       strictReconfigCheck: options.strictReconfigCheck ?? true,
       healthyAfterMs: options.healthyAfterMs ?? memberDefaults.healthyAfterMs,
       lingerMs: Math.max(lingerMsMin, lingerElections * electionMs),
-      state: () => this.#machine.state,
+      state: () => this.#stateMachine.state,
       known: members,
       keepRemoved: () => keepRemoved(this.#backend),
       onRemoved: (error) => this.#failure.tell(error),
@@ -297,7 +299,7 @@ class Member implements EtcdMember {
       isRemoved: (id) => this.#membership.isRemoved(id),
       onRemoved: () => this.#membership.toldRemoved(),
       peerMethods: peerMethods(() => this.#context),
-      machine: this.#machine,
+      stateMachine: this.#stateMachine,
       ...(options.peerTls && { tls: options.peerTls }),
       heartbeatMs: options.heartbeatMs ?? memberDefaults.heartbeatMs,
       electionMs: options.electionMs ?? memberDefaults.electionMs,
@@ -326,7 +328,7 @@ class Member implements EtcdMember {
       clusterId: idToBigint(this.clusterId),
       restoredFor: this.#restoredFor,
       node,
-      machine: this.#machine,
+      stateMachine: this.#stateMachine,
       proposer: this.#proposer,
       barrier: new ReadBarrier(node, this.#requestTimeoutMs),
       rangeTurns: new OnePerTurn(this.#clock),

@@ -140,7 +140,7 @@ class Folders {
     const running = this.#identities[peerUrls.indexOf(url)];
     if (running === undefined) return Promise.reject(new Error('connection refused'));
     const { clusterId, restoredFor } = running;
-    const context = { clusterId: BigInt(`0x${clusterId}`), restoredFor, machine: { state: this.#state } };
+    const context = { clusterId: BigInt(`0x${clusterId}`), restoredFor, stateMachine: { state: this.#state } };
     const members = peerMethods(() => context as unknown as MemberContext).find(({ path }) => path === membersPath);
     const info = (members!.handle as () => ClusterInfo)();
     if (!this.#like010) return Promise.resolve(info);

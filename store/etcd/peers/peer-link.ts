@@ -8,8 +8,8 @@ export interface PeerLink {
 }
 
 /** `name` is the other member's `--name`. An unknown member counts as not connected. */
-export function peerLinkTo({ node, machine }: MemberContext, name: string): PeerLink {
-  for (const [id, member] of machine.state.members) {
+export function peerLinkTo({ node, stateMachine }: MemberContext, name: string): PeerLink {
+  for (const [id, member] of stateMachine.state.members) {
     if (member.name === name) return { isUp: node.connectedMs(id) !== undefined, silentMs: node.silentMs(id) };
   }
   return { isUp: false, silentMs: undefined };

@@ -30,8 +30,8 @@ const jsonCodec = {
   decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString() || '{}'),
 };
 
-function clusterInfo({ clusterId, restoredFor, machine }: MemberContext): ClusterInfo {
-  const { members, removed } = machine.state;
+function clusterInfo({ clusterId, restoredFor, stateMachine }: MemberContext): ClusterInfo {
+  const { members, removed } = stateMachine.state;
   return {
     clusterId: idToHex(clusterId),
     ...(restoredFor && { restoredFor }),
@@ -96,7 +96,7 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
   return {
     canAsk: call !== undefined,
     async hash(id, request) {
-      for (const url of context().machine.state.members.get(id)?.peerUrls ?? []) {
+      for (const url of context().stateMachine.state.members.get(id)?.peerUrls ?? []) {
         try {
           const answer = (await call?.(url, hashPath, request, timeoutMs)) as HashAnswer | undefined;
           return answer?.scheme === hashScheme ? answer : undefined;
@@ -107,9 +107,9 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
       return undefined;
     },
     async leaseTime(leader, id) {
-      const { machine, clusterId } = context();
+      const { stateMachine, clusterId } = context();
       const request: LeaseTimeRequest = { clusterId: idToHex(clusterId), id: idToHex(id) };
-      for (const url of machine.state.members.get(leader)?.peerUrls ?? []) {
+      for (const url of stateMachine.state.members.get(leader)?.peerUrls ?? []) {
         try {
           return (await call?.(url, leaseTimePath, request, timeoutMs)) as LeaseTimeAnswer | undefined;
         } catch {
@@ -119,9 +119,9 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
       return undefined;
     },
     async promote(leader, id) {
-      const { machine, clusterId } = context();
+      const { stateMachine, clusterId } = context();
       if (call === undefined) return false;
-      for (const url of machine.state.members.get(leader)?.peerUrls ?? []) {
+      for (const url of stateMachine.state.members.get(leader)?.peerUrls ?? []) {
         try {
           await call(url, promotePath, { clusterId: idToHex(clusterId), id } satisfies PromoteRequest, timeoutMs);
           return true;

@@ -23,10 +23,10 @@ async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<s
  * voters can still form a quorum.
  */
 async function foreignClusterIds(
-  { node, machine, clusterId }: MemberContext,
+  { node, stateMachine, clusterId }: MemberContext,
   callPeer: CallPeer,
 ): Promise<readonly string[]> {
-  const voters = [...machine.state.members].filter(([, { learner }]) => learner !== true);
+  const voters = [...stateMachine.state.members].filter(([, { learner }]) => learner !== true);
   const others = voters.filter(([id]) => id !== node.id);
   const clusters = await Promise.all(others.map(([, { peerUrls }]) => clusterAt(peerUrls, callPeer)));
   const foreignIds = clusters.filter((id) => id !== undefined && id !== idToHex(clusterId)) as string[];

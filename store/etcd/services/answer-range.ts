@@ -27,7 +27,7 @@ function isSliceable(r: RangeRequest): boolean {
  * event loop between slices, so that the member still reacts to its peers.
  */
 export function answerRange(context: MemberContext, request: RangeRequest): object | Promise<object> {
-  const { mvcc } = context.machine.state;
+  const { mvcc } = context.stateMachine.state;
   if (!isSliceable(request)) return withHeader(context, mvcc.range(request));
   const revision = request.revision > 0 ? request.revision : mvcc.revision;
   const slices = chunksOf(context, request, revision, { firstKeys: firstSliceKeys, wantedBytes: sliceBytes });
@@ -43,7 +43,7 @@ async function inSlices(
   first: RangeResult,
   others: ReturnType<typeof chunksOf>,
 ): Promise<object> {
-  const { mvcc } = context.machine.state;
+  const { mvcc } = context.stateMachine.state;
   const header = headerOf(context, first.header.revision);
   const { count } = mvcc.range({ ...request, revision, countOnly: true });
   const parts = [codec.encodeParts({ kvs: first.kvs })];
@@ -60,6 +60,6 @@ async function inSlices(
     // between two slices, the revision was compacted or a snapshot was restored. If the request names no revision, read
     // the whole range again in one step
     if (!(error instanceof MvccError) || request.revision > 0) throw error;
-    return withHeader(context, context.machine.state.mvcc.range(request));
+    return withHeader(context, context.stateMachine.state.mvcc.range(request));
   }
 }

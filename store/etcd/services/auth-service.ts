@@ -25,7 +25,7 @@ const authenticateTriesMax = 16;
 
 /** Returns the auth revision at which the password was checked. Throws if the password is wrong. */
 async function checkPassword(context: MemberContext, { name, password }: AuthenticateRequest): Promise<number> {
-  const { auth } = context.machine.state;
+  const { auth } = context.stateMachine.state;
   const user = auth.candidate(name);
   if (user.noPassword) throw new AuthError('no-password-user');
   const { revision } = auth;
@@ -104,7 +104,7 @@ const adminUnless = (access: Access, own: boolean): void => {
 };
 
 function readMethods(context: MemberContext): Method[] {
-  const state = (): MemberContext['machine']['state']['auth'] => context.machine.state.auth;
+  const state = (): MemberContext['stateMachine']['state']['auth'] => context.stateMachine.state.auth;
   return [
     unary(context, '/etcdserverpb.Auth/AuthStatus', async (_request, call) => {
       const status = (): object => ({ enabled: state().enabled, authRevision: state().revision });

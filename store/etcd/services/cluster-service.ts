@@ -30,8 +30,8 @@ function checkPeerUrls(urls: readonly string[]): string[] {
   }
 }
 
-export function membersOf(context: Pick<MemberContext, 'machine'>): Member[] {
-  const members = [...context.machine.state.members.entries()].sort(([a], [b]) => (a < b ? -1 : 1));
+export function membersOf(context: Pick<MemberContext, 'stateMachine'>): Member[] {
+  const members = [...context.stateMachine.state.members.entries()].sort(([a], [b]) => (a < b ? -1 : 1));
   return members.map(([id, { name, peerUrls, clientUrls, learner }]) => ({
     ID: idToBigint(id),
     name,
@@ -41,10 +41,10 @@ export function membersOf(context: Pick<MemberContext, 'machine'>): Member[] {
   }));
 }
 
-function faultOf({ node, machine, membership }: MemberContext, change: MemberChange): EtcdErrorName | undefined {
+function faultOf({ node, stateMachine, membership }: MemberContext, change: MemberChange): EtcdErrorName | undefined {
   const { strictReconfigCheck, healthyAfterMs } = membership.options;
   if (!strictReconfigCheck) return undefined;
-  const { members } = machine.state;
+  const { members } = stateMachine.state;
   const connectedMs = (id: string): number | undefined => node.connectedMs(id);
   return reconfigFault({ id: node.id, members, connectedMs, healthyAfterMs }, change);
 }

@@ -79,7 +79,7 @@ export interface MemberDescription {
 
 export function describe(context: MemberContext): MemberDescription {
   const raft = context.node.status();
-  const { state } = context.machine;
+  const { state } = context.stateMachine;
   const { mvcc } = state;
   const change = raft.lastLeaderChange;
   return {
@@ -93,7 +93,7 @@ export function describe(context: MemberContext): MemberDescription {
     compactRevision: mvcc.compactRevision,
     appliedIndex: state.appliedIndex,
     commitIndex: raft.commit,
-    durableIndex: context.machine.durableIndex,
+    durableIndex: context.stateMachine.durableIndex,
     snapshotIndex: raft.snapshotIndex,
     dbSizeBytes: Math.max(context.diskBytes(), mvcc.sizeBytes),
     dbSizeInUseBytes: mvcc.sizeBytes,

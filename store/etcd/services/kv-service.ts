@@ -24,7 +24,7 @@ const serializable = (ops: readonly RequestOp[]): boolean => ops.every((op) => o
 
 function range(context: MemberContext, request: RangeRequest, call: Caller): object | Promise<object> {
   checkRange(request);
-  context.machine.operations.range++;
+  context.stateMachine.operations.range++;
   const act = (): object | Promise<object> => answerRange(context, request);
   const read = (): object | Promise<object> =>
     context.auth.enabled ? context.auth.read(call, (access) => access.range(request), act) : act();
@@ -50,8 +50,8 @@ function txn(context: MemberContext, t: TxnRequest, call: Caller): Promise<objec
 async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Promise<object> {
   if (!serializable(t.success) || !serializable(t.failure)) await context.barrier.wait();
   const act = (): object => {
-    const result = context.machine.state.mvcc.readTxn(t);
-    context.machine.operations.ranTxn(result);
+    const result = context.stateMachine.state.mvcc.readTxn(t);
+    context.stateMachine.operations.ranTxn(result);
     return result;
   };
   return context.auth.enabled ? context.auth.read(call, (access) => access.txn(t), act) : act();
@@ -83,7 +83,7 @@ export const kvMethods = (context: MemberContext): Method[] => [
   streaming<RangeRequest, Loose<RangeStreamResponse>>(
     '/etcdserverpb.KV/RangeStream',
     async (stream) => {
-      context.machine.operations.range++;
+      context.stateMachine.operations.range++;
       for await (const request of stream.requests) return rangeStream(context, stream, request);
     },
     context,

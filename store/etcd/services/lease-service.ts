@@ -44,7 +44,7 @@ async function timeToLive(context: MemberContext, request: LeaseTimeToLiveReques
   await context.barrier.wait();
   const TTL = await leaseTime(context, request.ID);
   const act = (): object => {
-    const lease = context.machine.state.mvcc.leases.get(request.ID);
+    const lease = context.stateMachine.state.mvcc.leases.get(request.ID);
     if (lease === undefined || TTL === undefined) return { ID: request.ID, TTL: goneTtl };
     const keys = request.keys ? [...lease.keys].sort().map(keyBytes) : [];
     return { ID: request.ID, TTL, grantedTTL: lease.ttl, keys };
@@ -70,13 +70,13 @@ async function leases(context: MemberContext, call: Caller): Promise<object> {
   await context.barrier.wait();
   const act = (): object => {
     const { lessor } = context;
-    const ids = [...context.machine.state.mvcc.leases.keys()];
+    const ids = [...context.stateMachine.state.mvcc.leases.keys()];
     ids.sort((a, b) => lessor.expiresAtMs(a) - lessor.expiresAtMs(b) || (a < b ? -1 : 1));
     return { leases: ids.map((ID) => ({ ID })) };
   };
   if (!context.auth.enabled) return act();
   const check = (access: Access): void => {
-    for (const id of context.machine.state.mvcc.leases.keys()) access.leaseKeys(id, 'read');
+    for (const id of context.stateMachine.state.mvcc.leases.keys()) access.leaseKeys(id, 'read');
   };
   return context.auth.ask(call, check, act);
 }

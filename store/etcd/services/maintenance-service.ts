@@ -19,7 +19,7 @@ import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
 
 export function statusErrors(context: MemberContext): string[] {
-  const errors = alarmsOf(context.machine.state).map(
+  const errors = alarmsOf(context.stateMachine.state).map(
     ({ memberID, alarm }) => `memberID:${memberID} alarm:${alarmNames[alarm] ?? alarm}`,
   );
   return context.node.status().leader === '' ? ['etcdserver: no leader', ...errors] : errors;
@@ -27,7 +27,7 @@ export function statusErrors(context: MemberContext): string[] {
 
 function status(context: MemberContext): Loose<StatusResponse> {
   const raft = context.node.status();
-  const { mvcc, appliedIndex } = context.machine.state;
+  const { mvcc, appliedIndex } = context.stateMachine.state;
   return {
     version: etcdVersion,
     storageVersion,
@@ -50,12 +50,12 @@ async function alarm(context: MemberContext, request: AlarmRequest, call: Caller
     return propose(context, call, { alarm: request });
   if (action !== alarmAction.get) throw new GrpcError(grpcCode.invalidArgument, `unknown alarm action ${action}`);
   await context.barrier.wait();
-  return { alarms: alarmsOf(context.machine.state, request.alarm) };
+  return { alarms: alarmsOf(context.stateMachine.state, request.alarm) };
 }
 
 async function hashKv(context: MemberContext, request: HashKVRequest): Promise<object> {
   await waitForCleanup(context);
-  const { hash, revision, compactRevision } = context.machine.state.mvcc.hash(request.revision);
+  const { hash, revision, compactRevision } = context.stateMachine.state.mvcc.hash(request.revision);
   return { hash, compactRevision, hashRevision: revision };
 }
 
@@ -81,7 +81,7 @@ export const maintenanceMethods = (context: MemberContext): Method[] => [
   ),
   unary(context, '/etcdserverpb.Maintenance/Defragment', async () => {
     await waitForCleanup(context);
-    if (!context.machine.stopped) await context.machine.compactBackend();
+    if (!context.stateMachine.stopped) await context.stateMachine.compactBackend();
     return {};
   }),
   unary(context, '/etcdserverpb.Maintenance/MoveLeader', (request: MoveLeaderRequest) => moveLeader(context, request)),

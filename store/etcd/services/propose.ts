@@ -7,6 +7,6 @@ import type { Caller } from '../auth/authorizer.ts';
  * `needs` = 'user' refuses anonymous clients at once. Permissions are checked when the command is applied.
  */
 export function propose(context: MemberContext, call: Caller, command: LooseCommand, needs?: 'user'): Promise<object> {
-  if (!context.machine.state.auth.enabled) return context.proposer.submit(command);
+  if (!context.stateMachine.state.auth.enabled) return context.proposer.submit(command);
   return context.auth.signed(call, command, needs).then((signed) => context.proposer.submit(signed));
 }

@@ -21,14 +21,14 @@ export function putBytes(t: TxnRequest): number {
 export function ensureSpace(context: MemberContext, bytes: number): Promise<never> | undefined {
   const { quotaBackendBytes } = context.limits;
   if (bytes === 0 || quotaBackendBytes < 0) return undefined;
-  if (context.machine.state.mvcc.sizeBytes + bytes + overheadBytes <= quotaBackendBytes) return undefined;
+  if (context.stateMachine.state.mvcc.sizeBytes + bytes + overheadBytes <= quotaBackendBytes) return undefined;
   return refuse(context);
 }
 
 async function refuse(context: MemberContext): Promise<never> {
   const { quotaBackendBytes } = context.limits;
   context.log.warn(
-    { quotaBackendBytes, sizeBytes: context.machine.state.mvcc.sizeBytes },
+    { quotaBackendBytes, sizeBytes: context.stateMachine.state.mvcc.sizeBytes },
     'the store has reached its quota; writes fail until space is freed',
   );
   context.space.raisedHere = true;

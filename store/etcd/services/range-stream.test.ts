@@ -21,7 +21,7 @@ for (const revision of [0, -1, keys + 1]) {
       drained: () => mvcc.deleteRange(all),
     };
     const context = {
-      machine: { state: { mvcc } },
+      stateMachine: { state: { mvcc } },
       auth: {},
       node: { standing: {} },
       limits: { maxRequestBytes: 1e6 },

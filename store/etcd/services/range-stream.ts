@@ -47,7 +47,7 @@ export function* chunksOf(
   let keys = firstKeys;
   for (let found = 0; ;) {
     const limit = Math.min(keys, wanted - found);
-    const result = context.machine.state.mvcc.range({ ...request, key, revision, limit, uncounted: true });
+    const result = context.stateMachine.state.mvcc.range({ ...request, key, revision, limit, uncounted: true });
     const { kvs, more } = result;
     found += kvs.length;
     const isLast = !more || found >= wanted;
@@ -69,10 +69,10 @@ export async function rangeStream(
 ): Promise<void> {
   check(request);
   if (!request.serializable) await context.barrier.wait();
-  const head = context.machine.state.mvcc.revision;
+  const head = context.stateMachine.state.mvcc.revision;
   const revision = request.revision > 0 ? request.revision : head;
   // counting also throws if the revision is invalid
-  const countAll = (): number => context.machine.state.mvcc.range({ ...request, revision, countOnly: true }).count;
+  const countAll = (): number => context.stateMachine.state.mvcc.range({ ...request, revision, countOnly: true }).count;
   const { auth } = context;
   const count = auth.enabled ? await auth.read(stream, (access) => access.range(request), countAll) : countAll();
   const header = headerOf(context, head);

@@ -45,8 +45,8 @@ const learnersAnswer: Readonly<Record<string, (request: unknown) => boolean>> = 
   '/grpc.health.v1.Health/List': () => true,
 };
 
-export const isLearner = ({ node, machine }: Pick<MemberContext, 'node' | 'machine'>): boolean =>
-  machine.state.members.get(node.id)?.learner === true;
+export const isLearner = ({ node, stateMachine }: Pick<MemberContext, 'node' | 'stateMachine'>): boolean =>
+  stateMachine.state.members.get(node.id)?.learner === true;
 
 function rethrown(error: unknown): never {
   throw toGrpcError(error);
@@ -86,7 +86,7 @@ export function unary<Req, Res>(
 export function streaming<Req, Res>(
   path: string,
   handle: StreamHandler<Req, Res>,
-  context?: Pick<MemberContext, 'node' | 'machine'>,
+  context?: Pick<MemberContext, 'node' | 'stateMachine'>,
 ): Method {
   const found = etcd.methods.get(path);
   if (found === undefined || found.kind === 'unary') throw new Error(`no stream ${path}`);

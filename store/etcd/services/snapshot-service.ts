@@ -49,9 +49,9 @@ async function sendBlobs(stream: Stream, blobs: AsyncIterable<Uint8Array>, total
  * block other work.
  */
 async function sendSnapshot(context: MemberContext, stream: Stream): Promise<void> {
-  const { machine, node, log } = context;
+  const { stateMachine, node, log } = context;
   if (needsLeader(stream) && node.status().leader === '') throw etcdError('no-leader');
-  const { snapshot, swept } = await machine.openBackup();
+  const { snapshot, swept } = await stateMachine.openBackup();
   try {
     const { term, confState } = node.status();
     const buckets = backupBuckets(snapshot, { term, confState, swept });

@@ -5,8 +5,8 @@ import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyBytes } from '../../mvcc/key-name.ts';
 import { type LooseCommand, commandCodec, entryCodec } from './command.ts';
 import { toGrpcError } from './errors.ts';
-import { type MachineListener, type Outcome, noListener } from './machine-listener.ts';
-import { StoreMachine } from './store-machine.ts';
+import { type StateMachineListener, type Outcome, noListener } from './state-machine-listener.ts';
+import { StoreStateMachine } from './store-state-machine.ts';
 import type { AuthEvent } from './apply-context.ts';
 import { authHash } from './auth-records.ts';
 
@@ -19,30 +19,30 @@ const hashedPassword = Buffer.from('$2b$04$hash').toString('base64');
 async function open(backend = new MemoryBackend()) {
   const outcomes: Outcome[] = [];
   const events: AuthEvent[] = [];
-  const listener: MachineListener = {
+  const listener: StateMachineListener = {
     ...noListener,
     applied: (_session, _entry, list) => void outcomes.push(...list),
     auth: (event) => void events.push(event),
   };
-  const machine = await StoreMachine.open({
+  const stateMachine = await StoreStateMachine.open({
     backend,
     listener,
     clock: systemClock,
     log: silentLog,
     initialMembers: new Map(),
   });
-  let index = machine.state.appliedIndex;
+  let index = stateMachine.state.appliedIndex;
   /** Applies a command as `user`. Returns 'done', or the error message for the client. */
-  const apply = (command: LooseCommand, user = '', authRevision = machine.state.auth.revision): string => {
+  const apply = (command: LooseCommand, user = '', authRevision = stateMachine.state.auth.revision): string => {
     const signed = user === '' ? command : { ...command, user, authRevision };
     const commands = [commandCodec.encode(signed)];
     index++;
     outcomes.length = 0;
-    void machine.apply([{ index, term: 1, data: entryCodec.encode({ session: 5n, sequence: index, commands }) }]);
+    void stateMachine.apply([{ index, term: 1, data: entryCodec.encode({ session: 5n, sequence: index, commands }) }]);
     const outcome = outcomes[0]!;
     return 'error' in outcome ? (toGrpcError(outcome.error) as Error).message : 'done';
   };
-  return { machine, backend, events, apply, index: () => index };
+  return { stateMachine, backend, events, apply, index: () => index };
 }
 type Opened = Awaited<ReturnType<typeof open>>;
 
@@ -65,9 +65,9 @@ const put = (key: string, lease = 0n): LooseCommand => ({ put: { key: b(key), va
 
 void t.test('revoking a permission also affects a command that is in flight', async (t) => {
   const opened = await open();
-  const { machine, apply } = opened;
+  const { stateMachine, apply } = opened;
   populate(opened);
-  const { revision } = machine.state.auth;
+  const { revision } = stateMachine.state.auth;
   t.equal(apply(put('k'), 'u', revision), 'done');
   t.equal(apply({ auth: { userRevokeRole: { name: 'u', role: 'role' } } }, 'root'), 'done');
   t.equal(apply(put('k'), 'u', revision), old, 'an old auth revision is rejected');
@@ -79,13 +79,13 @@ void t.test('revoking a permission also affects a command that is in flight', as
   t.equal(apply({ auth: { userDelete: { name: 'u' } } }, 'root'), 'done');
   t.equal(apply(put('k'), 'u'), denied, 'a deleted user');
   t.equal(apply(put('k')), 'etcdserver: user name is empty', 'a command proposed before auth was enabled is refused');
-  t.equal(machine.state.mvcc.revision, 2);
-  await machine.stop();
+  t.equal(stateMachine.state.mvcc.revision, 2);
+  await stateMachine.stop();
 });
 
 void t.test('admin commands, compactions and alarms need the root role at the time they are applied', async (t) => {
   const opened = await open();
-  const { machine, apply } = opened;
+  const { stateMachine, apply } = opened;
   populate(opened);
   const commands: LooseCommand[] = [
     { auth: { disable: {} } },
@@ -98,13 +98,13 @@ void t.test('admin commands, compactions and alarms need the root role at the ti
   for (const command of commands) t.equal(apply(command, 'u'), denied, JSON.stringify(Object.keys(command)));
   t.equal(apply({ auth: { disable: {} } }), 'etcdserver: user name is empty');
   t.equal(apply({ alarm: { action: 1, memberID: 1n, alarm: 1 } }), 'done', 'a member raises NOSPACE without a user');
-  t.ok(machine.state.auth.enabled);
-  await machine.stop();
+  t.ok(stateMachine.state.auth.enabled);
+  await stateMachine.stop();
 });
 
 void t.test('only users who may write all keys of a lease may use, renew or revoke it', async (t) => {
   const opened = await open();
-  const { machine, apply } = opened;
+  const { stateMachine, apply } = opened;
   populate(opened);
   t.equal(apply({ leaseGrant: { ID: 7n, TTL: 60 } }, 'u'), 'done');
   t.equal(apply(put('k', 7n), 'u'), 'done');
@@ -113,18 +113,18 @@ void t.test('only users who may write all keys of a lease may use, renew or revo
   t.equal(apply(put('k', 7n), 'u'), denied);
   t.equal(apply({ leaseRenew: { id: 7n } }, 'u'), denied);
   t.equal(apply({ leaseRevoke: { id: 7n } }, 'u'), denied);
-  t.ok(machine.state.mvcc.leases.has(7n));
+  t.ok(stateMachine.state.mvcc.leases.has(7n));
   t.equal(apply({ leaseRevoke: { id: 7n, expiry: { term: 1, renewals: 1 } } }), 'done');
-  t.notOk(machine.state.mvcc.leases.has(7n));
-  await machine.stop();
+  t.notOk(stateMachine.state.mvcc.leases.has(7n));
+  await stateMachine.stop();
 });
 
 void t.test('authentication succeeds only if the auth revision is unchanged since the password check', async (t) => {
   const opened = await open();
-  const { machine, apply, events, index } = opened;
+  const { stateMachine, apply, events, index } = opened;
   populate(opened);
-  const { revision } = machine.state.auth;
-  const authenticate = (name: string, checkedRevision = machine.state.auth.revision): string =>
+  const { revision } = stateMachine.state.auth;
+  const authenticate = (name: string, checkedRevision = stateMachine.state.auth.revision): string =>
     apply({ auth: { authenticate: { name, token: 'abc', checkedRevision } } });
   events.length = 0;
   t.equal(authenticate('u'), 'done');
@@ -138,11 +138,11 @@ void t.test('authentication succeeds only if the auth revision is unchanged sinc
   t.equal(apply({ auth: { disable: {} } }, 'root'), 'done');
   t.equal(authenticate('u'), 'etcdserver: authentication is not enabled');
   t.strictSame(events, [{ kind: 'forget', user: 'u' }, { kind: 'disabled' }], 'no further token is issued');
-  await machine.stop();
+  await stateMachine.stop();
 });
 
 void t.test('a malformed password hash is refused, and changes nothing', async (t) => {
-  const { machine, apply } = await open();
+  const { stateMachine, apply } = await open();
   const refused = 'auth: authentication failed, password was given for no password user';
   t.equal(apply({ auth: { userAdd: { name: 'x', hashedPassword: 'not base64!' } } }), refused);
   t.equal(apply({ auth: { userAdd: { name: 'x', hashedPassword } } }), 'done');
@@ -153,31 +153,31 @@ void t.test('a malformed password hash is refused, and changes nothing', async (
     'done',
     'as in etcd: an empty hash is accepted, and no password matches it',
   );
-  t.strictSame(machine.state.auth.users.get('x')?.password, noBytes);
-  await machine.stop();
+  t.strictSame(stateMachine.state.auth.users.get('x')?.password, noBytes);
+  await stateMachine.stop();
 });
 
 void t.test('users and roles survive a restart and a snapshot', async (t) => {
   const opened = await open();
-  const { machine, backend, apply } = opened;
+  const { stateMachine, backend, apply } = opened;
   populate(opened);
   apply({ auth: { roleAdd: { name: 'gone' } } }, 'root');
   apply({ auth: { roleDelete: { role: 'gone' } } }, 'root');
-  const hash = authHash(machine.state.auth);
-  const { index, chunks } = await machine.openSnapshot();
+  const hash = authHash(stateMachine.state.auth);
+  const { index, chunks } = await stateMachine.openSnapshot();
   const other = await open();
   other.apply({ auth: { userAdd: { name: 'stranger', hashedPassword } } });
-  await other.machine.restore({ index, term: 1, confState: {} as never }, chunks);
-  t.equal(authHash(other.machine.state.auth), hash);
-  await machine.stop();
+  await other.stateMachine.restore({ index, term: 1, confState: {} as never }, chunks);
+  t.equal(authHash(other.stateMachine.state.auth), hash);
+  await stateMachine.stop();
   const again = await open(backend);
-  t.equal(authHash(again.machine.state.auth), hash);
-  t.strictSame(again.machine.state.auth.users, other.machine.state.auth.users);
-  t.strictSame(again.machine.state.auth.users.get('cert')?.noPassword, true);
+  t.equal(authHash(again.stateMachine.state.auth), hash);
+  t.strictSame(again.stateMachine.state.auth.users, other.stateMachine.state.auth.users);
+  t.strictSame(again.stateMachine.state.auth.users.get('cert')?.noPassword, true);
   t.equal(again.apply(put('x'), 'u'), denied);
   t.equal(again.apply(put('k'), 'u'), 'done');
-  await again.machine.stop();
-  await other.machine.stop();
+  await again.stateMachine.stop();
+  await other.stateMachine.stop();
 });
 
 void t.test('two state machines that apply the same entries store the same bytes', async (t) => {
@@ -191,7 +191,7 @@ void t.test('two state machines that apply the same entries store the same bytes
       opened.apply({ auth: { userDelete: { name: `n${(i * 3) % 7}` } } }, i % 4 === 0 ? 'u' : 'root');
       opened.apply(put(i % 2 === 0 ? 'k' : 'x'), `n${i % 7}`);
     }
-    await opened.machine.sync();
+    await opened.stateMachine.sync();
   }
   const dump = async ({ backend }: Opened): Promise<string[]> => {
     const found: string[] = [];
@@ -204,6 +204,6 @@ void t.test('two state machines that apply the same entries store the same bytes
   const records = await dump(one);
   t.strictSame(records, await dump(two));
   t.ok(records.some((record) => record.startsWith('un')));
-  await one.machine.stop();
-  await two.machine.stop();
+  await one.stateMachine.stop();
+  await two.stateMachine.stop();
 });

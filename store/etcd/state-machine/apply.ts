@@ -3,7 +3,7 @@ import type { AlarmRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts
 import { applyAuth, checkAccess } from './apply-auth.ts';
 import { alarmAction, alarmKind, isRaised } from './alarms.ts';
 import { type Command, commandCodec, type LeaseRevoke, type Publish, type SignedCommand } from './command.ts';
-import type { Outcome } from './machine-listener.ts';
+import type { Outcome } from './state-machine-listener.ts';
 import { etcdError } from './errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';

@@ -7,7 +7,7 @@ import type { ProposedChange } from './member-change.ts';
 export type Outcome = { readonly result: object } | { readonly error: unknown };
 
 /** Is notified of applied entries, in log order. */
-export interface MachineListener {
+export interface StateMachineListener {
   /** an entry of `session` was applied, with an outcome for each command */
   applied(session: bigint, entry: EntryIdentity, outcomes: readonly Outcome[]): void;
   /** a duplicate of an already applied entry of `session` was skipped */
@@ -27,7 +27,7 @@ export interface MachineListener {
   failed(error: Error): void;
 }
 
-export const noListener: MachineListener = {
+export const noListener: StateMachineListener = {
   applied() {},
   repeated() {},
   batchDone() {},

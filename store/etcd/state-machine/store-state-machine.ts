@@ -11,7 +11,7 @@ import type { StoreSink } from '../../mvcc/types.ts';
 import { alarmKind } from './alarms.ts';
 import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply-context.ts';
-import type { MachineListener } from './machine-listener.ts';
+import type { StateMachineListener } from './state-machine-listener.ts';
 import { authRecord } from './auth-records.ts';
 import { entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
@@ -34,9 +34,9 @@ import { closingAfter, continuing, imageAsOf } from './state-image.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { loadState, type StoreState } from './store-state.ts';
 
-export interface StoreMachineOptions extends Pick<EtcdMemberOptions, 'maxLearners' | 'slowApplyMs' | 'storeSyncMs'> {
+export interface StateMachineOptions extends Pick<EtcdMemberOptions, 'maxLearners' | 'slowApplyMs' | 'storeSyncMs'> {
   readonly backend: Backend;
-  readonly listener: MachineListener;
+  readonly listener: StateMachineListener;
   readonly clock: Clock;
   readonly log: Log;
   /** the members of a new cluster; ignored if the backend already has members */
@@ -47,10 +47,10 @@ export interface StoreMachineOptions extends Pick<EtcdMemberOptions, 'maxLearner
 const compactStepChanges = 2000;
 
 /** The store as Raft's state machine. It changes memory first and then writes to the backend. */
-export class StoreMachine implements StateMachine {
+export class StoreStateMachine implements StateMachine {
   readonly operations = new OperationCounts();
   readonly #backend: Backend;
-  readonly #listener: MachineListener;
+  readonly #listener: StateMachineListener;
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #writer: WriteBehind;
@@ -66,7 +66,7 @@ export class StoreMachine implements StateMachine {
   #stopped = false;
   #bytesAtNoSpace = 0;
 
-  private constructor(options: StoreMachineOptions, state: StoreState, sink: StoreSink) {
+  private constructor(options: StateMachineOptions, state: StoreState, sink: StoreSink) {
     this.#backend = options.backend;
     this.#listener = options.listener;
     this.#log = options.log;
@@ -102,36 +102,36 @@ export class StoreMachine implements StateMachine {
     };
   }
 
-  static async open(options: StoreMachineOptions): Promise<StoreMachine> {
+  static async open(options: StateMachineOptions): Promise<StoreStateMachine> {
     // The only writes during loading are deletions of records that an interrupted compaction left behind. Collect these
     // deletions, and stage them once the state machine exists
     const early: { key: Uint8Array; value: undefined }[] = [];
-    let machine: StoreMachine | undefined;
+    let stateMachine: StoreStateMachine | undefined;
     const stage = (key: Uint8Array, value: Uint8Array | undefined): void => {
-      if (machine) machine.#writer.stage({ key, value });
+      if (stateMachine) stateMachine.#writer.stage({ key, value });
       else early.push({ key, value: undefined });
     };
     const sink: StoreSink = {
       putRecord: (record, message) => {
-        machine!.operations[record.version === 0 ? 'delete' : 'put']++;
+        stateMachine!.operations[record.version === 0 ? 'delete' : 'put']++;
         stage(recordKey(record), message);
       },
       dropRecord: (record) => stage(recordKey(record), undefined),
-      putLease: (lease) => machine!.#stage(leaseKey(lease.id), leaseValue(lease)),
-      dropLease: (id) => machine!.#stage(leaseKey(id), undefined),
+      putLease: (lease) => stateMachine!.#stage(leaseKey(lease.id), leaseValue(lease)),
+      dropLease: (id) => stateMachine!.#stage(leaseKey(id), undefined),
     };
     const state = await loadState(options.backend, sink);
-    machine = new StoreMachine(options, state, sink);
-    for (const { key } of early) machine.#writer.stage({ key, value: undefined });
+    stateMachine = new StoreStateMachine(options, state, sink);
+    for (const { key } of early) stateMachine.#writer.stage({ key, value: undefined });
     if (state.members.size === 0) {
       for (const [id, member] of options.initialMembers) {
         // `bumpRevision` may have applied removals to a store that had not saved its initial members yet
         if (state.removed.has(id)) continue;
         state.members.set(id, member);
-        machine.#stageMember(id);
+        stateMachine.#stageMember(id);
       }
     }
-    return machine;
+    return stateMachine;
   }
 
   get state(): StoreState {

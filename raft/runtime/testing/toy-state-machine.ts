@@ -10,7 +10,7 @@ interface State {
 }
 
 /** A test state machine that records all applied proposals. Its durable state is one file, written by `flush`. */
-export class ToyMachine implements StateMachine {
+export class ToyStateMachine implements StateMachine {
   readonly #file: string;
   #state: State = { index: 0, values: [] };
   #durable: LogIndex = 0;
