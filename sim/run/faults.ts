@@ -107,9 +107,7 @@ function partition(groups: (members: SimMember[], env: FaultEnv, scheduled: Sche
 
 const oneAlone = partition(([one, ...others]) => [[one!], others]);
 
-function oneWay(
-  pairs: (env: FaultEnv, scheduled: ScheduledFault) => readonly (readonly [Endpoint, Endpoint])[],
-): Fault {
+function oneWay(pairs: (env: FaultEnv, fault: ScheduledFault) => readonly (readonly [Endpoint, Endpoint])[]): Fault {
   return (env, scheduled) => {
     const found = pairs(env, scheduled);
     return found.length === 0 ? undefined : env.block(found);

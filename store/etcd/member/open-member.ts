@@ -118,7 +118,7 @@ class Member implements EtcdMember {
   }
 
   async start(bootstrap: MemberIdentity): Promise<void> {
-    const { log } = this.#options;
+    const { log, dataDir, peerTls } = this.#options;
     this.#stateMachine = await StoreStateMachine.open({
       backend: this.#backend,
       listener: this.#listener(),
@@ -135,12 +135,11 @@ class Member implements EtcdMember {
     this.#hub = new WatchHub(() => this.#stateMachine.state.mvcc, this.#clock);
     this.#lessor = this.#makeLessor();
     this.#lessor.extendAll();
-    this.#auth = await openAuthorizer(this.#options, this.#platform, this.#stateMachine, () =>
-      this.#started.barrier.wait(),
-    );
+    const catchUp = () => this.#started.barrier.wait();
+    this.#auth = await openAuthorizer(this.#options, this.#platform, this.#stateMachine, catchUp);
     const node = await this.#platform
       .openRaft(this.#raftOptions(bootstrap))
-      .catch((error: unknown) => explainForeignLog(error, this.#stateMachine.state, this.#options.dataDir));
+      .catch((error: unknown) => explainForeignLog(error, this.#stateMachine.state, dataDir));
     this.#node = node;
     void node.failed.then((error) => this.#failure.tell(error));
     this.#proposer.start(node);
@@ -151,7 +150,6 @@ class Member implements EtcdMember {
     this.#stops.push(this.#clock.every(measureEveryMs, () => void this.#measure()));
     await this.#serve();
     this.#stops.push(startHousekeeping(this.#context, this.#options));
-    const { dataDir, peerTls } = this.#options;
     const callPeer = this.#platform.callPeer?.(peerTls);
     this.#stops.push(failOnClusterIdMismatch(this.#context, { dataDir, callPeer, fail: (e) => this.#failure.tell(e) }));
     this.#announce(this.#context);
