@@ -15,6 +15,8 @@ function make() {
     leader: 'a',
     isFull: false,
     leaderChanges: 0,
+    /** the leader changes during this call of `propose`, counted from 1 */
+    changesAfter: 0,
     /** this member's role and term */
     leads: { role: 'follower', term: 1 } as Pick<NodeStatus, 'role' | 'term'>,
     get standing() {
@@ -32,6 +34,7 @@ function make() {
       const { sequence, commands, proposal } = entryCodec.decode(data);
       numbers.set(sequence, proposal);
       proposed.push({ sequence, commands: commands.length });
+      if (proposed.length === node.changesAfter) node.change('b');
     },
     change(leader: string) {
       node.leader = leader;
@@ -69,6 +72,22 @@ void t.test('requests of one event loop turn share an entry, and each gets its o
   proposer.applied(5n, arrived(2), [{ result: { third: true } }]);
   t.strictSame(await third, { third: true });
   t.equal(proposer.pendingCommands, 0);
+});
+
+void t.test('if the leader changes during a proposal, only the retry counts as in flight', async (t) => {
+  const { proposer, proposed, node, arrived } = make();
+  const sequences = (): number[] => proposed.map(({ sequence }) => sequence);
+  node.changesAfter = 2;
+  const answers = [proposer.submit(put)];
+  await turn();
+  answers.push(proposer.submit(put));
+  await turn();
+  t.strictSame(sequences(), [1, 2, 1, 2]);
+  proposer.applied(5n, arrived(1), [{ result: {} }]);
+  await turn();
+  t.strictSame(sequences(), [1, 2, 1, 2], 'the second entry is not taken for lost');
+  proposer.applied(5n, arrived(2), [{ result: {} }]);
+  t.strictSame(await Promise.all(answers), [{}, {}]);
 });
 
 void t.test('after a change of the leader, pending requests are retried with the same sequence number', async (t) => {

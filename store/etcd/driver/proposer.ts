@@ -165,7 +165,8 @@ export class Proposer {
    * been applied before `proposal`.
    */
   #markLostBefore(proposal: number): void {
-    for (let entry = this.#inFlight.oldest; entry && entry.proposal < proposal; entry = this.#inFlight.oldest) {
+    for (const entry of this.#inFlight.values()) {
+      if (entry.proposal >= proposal) break;
       this.#inFlight.delete(entry.proposal);
       entry.proposal = 0;
       this.#hasBacklog = true;
@@ -213,14 +214,16 @@ export class Proposer {
     const { sequence, commands } = entry;
     const proposal = ++this.#proposals;
     this.#inFlight.delete(entry.proposal);
-    entry.proposal = 0;
+    // Record the proposal first: `propose` may report a new leader before it returns, and we then propose again.
+    entry.proposal = proposal;
+    entry.proposedAtMs = this.#clock.monotonicMs();
+    entry.ownTerm = this.#ownTerm();
+    this.#inFlight.set(proposal, entry);
     try {
       this.#node?.propose(entryCodec.encode({ session, sequence, commands, proposal }));
-      entry.proposal = proposal;
-      entry.proposedAtMs = this.#clock.monotonicMs();
-      entry.ownTerm = this.#ownTerm();
-      this.#inFlight.set(proposal, entry);
     } catch {
+      this.#inFlight.delete(proposal);
+      entry.proposal = 0;
       // There is no leader, or the log is full. Retry after the next election, applied entry or timeout check.
       this.#hasBacklog = true;
       this.#sweeps.expect(this.#clock.monotonicMs() + sweepEveryMs);
