@@ -94,7 +94,7 @@ export async function compileTests(root, files) {
     target: 'node20',
     format: 'esm',
     external,
-    keepNames: true,
+    alias: { 'async-hook-domain': join(root, 'tools', 'tap-domain.mjs') },
     // smaller bundles load faster
     minifyWhitespace: true,
     minifySyntax: true,
