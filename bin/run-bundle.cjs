@@ -75,6 +75,7 @@ const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'f
 const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
 const rehearsedRoles = [
   'up',
+  'status',
   'component-replica',
   'component-node',
   'component-front',
@@ -185,7 +186,8 @@ function load(bundle, code, role) {
   const own = rehearsedRoles.includes(role) ? role : undefined;
   const rehearses = isRehearsal && own !== undefined;
   const compiled = rehearses ? compile(bundle) : compile(bundle, own, code);
-  if (rehearses) keepAtExit(bundle, compiled, own);
+  // most commands run much of the code of `status`, so its cache replaces the one that they share
+  if (rehearses) keepAtExit(bundle, compiled, role === 'status' ? code : own);
   else if (!compiled.isCached && isMainThread) {
     // there is no code cache for this version of Node.js yet
     setFlagsFromString('--no-flush-bytecode'); // V8 drops the code of functions that have not run for a while

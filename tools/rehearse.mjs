@@ -27,6 +27,7 @@ export function rehearse() {
     });
   try {
     kuorum('up --detach --port 0 --replicas 1 --nodes 1 --runtime simulated');
+    kuorum('status');
     kuorum('down');
     const library = JSON.stringify(join(root, 'dist', 'library.cjs'));
     const script = `require(${library}).startCluster().then((cluster) => cluster.stop())`;
