@@ -47,10 +47,10 @@ function* testFiles(folder, suites) {
 // GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes much of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
-// NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, so we unset it.
-// It stays set for the suite `peers`, which may need it to reach registries.
-const extraCaEnvironment = (files) =>
-  files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
+// NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, and kubectl needs less CPU time with one thread.
+// The suite `peers` keeps both settings: it may need the CAs to reach registries, and it runs large Go servers.
+const suiteEnvironment = (files) =>
+  files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined, GOMAXPROCS: '1' };
 
 /** Gives each concurrent job its own number, from which testing/ports.ts derives its port range. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
@@ -75,7 +75,7 @@ function run({ name, files, program }, job) {
       env: {
         ...process.env,
         ...environment,
-        ...extraCaEnvironment(files),
+        ...suiteEnvironment(files),
         TAP_TIMEOUT: String(timeoutMs / 1000),
         ...forJob(job),
       },
