@@ -79,6 +79,14 @@ export const longUnits = [
   'wire/grpc/frames/grpc-server',
 ];
 
+/** These files wait for most of a minute or longer. They start early, so that no CPU is idle at the end of a run. */
+export const waitingTests = [
+  'e2e/security/certificate-renewal',
+  'node/kubelet/node/node-care-oci',
+  'node/kubelet/runtime/oci-in-process',
+  'node/runtime/user-namespace',
+];
+
 /** These files run only on Linux. They unpack images with GNU tar, or read the mounts from /proc. */
 export const linuxOnly = [
   'cli/images/image-actions',
@@ -100,6 +108,8 @@ export const isEndToEnd = (file) => file.startsWith('e2e/') || file.endsWith('.e
 
 /** Whether an entry of the lists above names `file` or one of its folders. */
 export const names = (entry, file) => (entry.endsWith('/') ? file.startsWith(entry) : file === `${entry}.test.ts`);
+
+export const waitsLong = (file) => waitingTests.some((entry) => names(entry, file));
 
 export const needsLinux = (file) => linuxOnly.some((entry) => names(entry, file));
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import t from 'tap';
 // @ts-expect-error the build's scripts have no types
-import { linuxOnly, longUnits, quickEndToEnd, suiteOf } from './test-suites.mjs';
+import { linuxOnly, longUnits, quickEndToEnd, suiteOf, waitingTests } from './test-suites.mjs';
 
 void t.test('suiteOf puts new end-to-end tests in the long suite, and new unit tests in quick', async (t) => {
   const suites = {
@@ -16,8 +16,8 @@ void t.test('suiteOf puts new end-to-end tests in the long suite, and new unit t
   for (const [file, suite] of Object.entries(suites)) t.equal(suiteOf(file), suite, file);
 });
 
-void t.test('quickEndToEnd, longUnits and linuxOnly name only files and folders that exist', async (t) => {
-  const entries = [...quickEndToEnd, ...longUnits, ...linuxOnly] as string[];
+void t.test('the lists of tests name only files and folders that exist', async (t) => {
+  const entries = [...quickEndToEnd, ...longUnits, ...waitingTests, ...linuxOnly] as string[];
   t.strictSame(
     entries.filter((entry) => !existsSync(entry.endsWith('/') ? entry : `${entry}.test.ts`)),
     [],

@@ -18,7 +18,7 @@ import { likeMacos } from './like-macos.mjs';
 import { processGroup } from './process-group.mjs';
 import { countsOf, withoutPassed } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
-import { isEndToEnd, needsLinux, suiteOf } from './test-suites.mjs';
+import { isEndToEnd, needsLinux, suiteOf, waitsLong } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
@@ -162,7 +162,8 @@ const { values: options, positionals: paths } = scriptFlags(import.meta.url, {
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
 // slow tests, clusters and kubelets take longest: they start first, and the quick files run beside them
-const rankOf = (file) => (isSlow(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
+const rankOf = (file) =>
+  isSlow(file) || waitsLong(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2;
 const wanted = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
   .sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
