@@ -1,6 +1,7 @@
 // Bundles the test files and all their imports, including packages. A test process that starts from a bundle needs a
 // quarter of the CPU time that it needs with tsx, and a run has hundreds of test files.
-import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { SourceMap } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
@@ -63,17 +64,26 @@ function removeLeftovers(dist) {
   }
 }
 
+/** Matches a position in a bundle, as a stack trace or tap's `at` shows it. */
+const compiledPosition =
+  /(?<=[\s('"])[^\s('"]*(dist\/tests-\d+\/\S+\.mjs)(:|\n +lineNumber: )(\d+)(:|\n +columnNumber: )(\d+)/g;
+
+const frameOfTap = /^ +(?! |fileName).*node_modules\/@tapjs\/.*\n/gm;
+
 /**
- * Removes the `sourceMappingURL` comment from chunks that contain only npm packages.
- * This saves time: Node.js reads the source map of each file that it loads, and these maps are the largest.
+ * Replaces the positions in a test's output with those in the sources. With `--enable-source-maps`, every process would
+ * read all its source maps, even if no test fails.
  */
-function dropMapsOfPackages(root, { outputs }) {
-  for (const [name, { inputs }] of Object.entries(outputs)) {
-    const isOurs = Object.keys(inputs).some((input) => !input.includes('node_modules/'));
-    if (isOurs || !name.endsWith('.mjs')) continue;
-    const file = join(root, name);
-    writeFileSync(file, readFileSync(file, 'utf8').replace(/^\/\/# sourceMappingURL=.*\s*$/m, ''));
-  }
+export function withSourcePositions(root, output) {
+  const maps = new Map();
+  const inSource = (position, bundle, beforeLine, line, beforeColumn, column) => {
+    const file = join(root, `${bundle}.map`);
+    if (!maps.has(file) && existsSync(file)) maps.set(file, new SourceMap(JSON.parse(readFileSync(file, 'utf8'))));
+    const { originalSource, originalLine, originalColumn } = maps.get(file)?.findEntry(line - 1, column - 1) ?? {};
+    if (originalSource === undefined) return position;
+    return `${join(bundle, '..', originalSource)}${beforeLine}${originalLine + 1}${beforeColumn}${originalColumn + 1}`;
+  };
+  return output.replace(compiledPosition, inSource).replace(frameOfTap, '');
 }
 
 /**
@@ -82,7 +92,7 @@ function dropMapsOfPackages(root, { outputs }) {
 export async function compileTests(root, files) {
   const folder = join(root, 'dist', `tests-${process.pid}`);
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const { metafile } = await build({
+  await build({
     absWorkingDir: root,
     entryPoints: files,
     outdir: folder,
@@ -98,15 +108,14 @@ export async function compileTests(root, files) {
     // smaller bundles load faster
     minifyWhitespace: true,
     minifySyntax: true,
+    lineLimit: 200, // tap quotes the lines around a failure
     legalComments: 'none',
-    sourcemap: 'linked',
+    sourcemap: 'external',
     sourcesContent: false,
-    metafile: true,
     banner: { js: commonJs },
     plugins: [sourceUrls, certificates],
     logLevel: 'warning',
   });
-  dropMapsOfPackages(root, metafile);
   removeLeftovers(join(root, 'dist'));
   return (file) => join(folder, file.replace(/\.ts$/, '.mjs'));
 }

@@ -13,7 +13,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { scriptFlags } from '../base/testing/script-flags.mjs';
 import { build } from './build.mjs';
-import { compileTests } from './compile-tests.mjs';
+import { compileTests, withSourcePositions } from './compile-tests.mjs';
 import { likeMacos } from './like-macos.mjs';
 import { processGroup } from './process-group.mjs';
 import { countsOf, withoutPassed } from './test-counts.mjs';
@@ -69,7 +69,7 @@ function run({ name, files, program }, job) {
   return new Promise((resolve) => {
     const started = performance.now();
     const timeoutMs = timeoutMsOf(files);
-    const child = spawn(process.execPath, ['--enable-source-maps', program], {
+    const child = spawn(process.execPath, [program], {
       cwd: root,
       // TAP_TIMEOUT: tap's default of 30 s per file would fail tests that are only slow because the machine is busy
       env: {
@@ -183,7 +183,7 @@ function report(result) {
   console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${cpu}`);
   for (const name of result.skipped) console.log(`     skipped: ${name}`);
   for (const text of result.measured) console.log(`     ${text}`);
-  if (result.failed > 0) console.log(withoutPassed(result.output).replace(/^/gm, '     '));
+  if (result.failed > 0) console.log(withSourcePositions(root, withoutPassed(result.output)).replace(/^/gm, '     '));
 }
 
 if (files.some(startsClusters)) {

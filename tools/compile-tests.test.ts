@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 
 // loaded by its URL, because the build's scripts do not work from a bundle
-const { compileTests } = await import(new URL('compile-tests.mjs', import.meta.url).href);
+const { compileTests, withSourcePositions } = await import(new URL('compile-tests.mjs', import.meta.url).href);
 
 const source = `
   import t from 'tap';
@@ -28,4 +28,7 @@ void t.test('an uncaught error in a compiled file fails the running test, or els
   t.strictSame(stdout.match(/cleaned up \w+/g), ['cleaned up throws', 'cleaned up rejects']);
   t.match(stderr, /Error: after the end/);
   t.not(status, 0);
+  const report = withSourcePositions(process.cwd(), stdout);
+  t.match(report, /uncaught\.test\.ts:9:52\)/, 'stacks show positions in the source');
+  t.match(report, /fileName: \S+uncaught\.test\.ts\n +lineNumber: 9\n/);
 });
