@@ -13,12 +13,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { scriptFlags } from '../base/testing/script-flags.mjs';
 import { build } from './build.mjs';
-import { compileTests } from './compile-tests.mjs';
+import { compileTests, withSourcePositions } from './compile-tests.mjs';
 import { likeMacos } from './like-macos.mjs';
 import { processGroup } from './process-group.mjs';
 import { countsOf, withoutPassed } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
-import { isEndToEnd, needsLinux, suiteOf } from './test-suites.mjs';
+import { isEndToEnd, needsLinux, suiteOf, waitsLong } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
@@ -47,10 +47,10 @@ function* testFiles(folder, suites) {
 // GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes much of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
-// NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, so we unset it.
-// It stays set for the suite `peers`, which may need it to reach registries.
-const extraCaEnvironment = (files) =>
-  files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
+// NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, and kubectl needs less CPU time with one thread.
+// The suite `peers` keeps both settings: it may need the CAs to reach registries, and it runs large Go servers.
+const suiteEnvironment = (files) =>
+  files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined, GOMAXPROCS: '1' };
 
 /** Gives each concurrent job its own number, from which testing/ports.ts derives its port range. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
@@ -69,13 +69,13 @@ function run({ name, files, program }, job) {
   return new Promise((resolve) => {
     const started = performance.now();
     const timeoutMs = timeoutMsOf(files);
-    const child = spawn(process.execPath, ['--enable-source-maps', program], {
+    const child = spawn(process.execPath, [program], {
       cwd: root,
       // TAP_TIMEOUT: tap's default of 30 s per file would fail tests that are only slow because the machine is busy
       env: {
         ...process.env,
         ...environment,
-        ...extraCaEnvironment(files),
+        ...suiteEnvironment(files),
         TAP_TIMEOUT: String(timeoutMs / 1000),
         ...forJob(job),
       },
@@ -162,7 +162,8 @@ const { values: options, positionals: paths } = scriptFlags(import.meta.url, {
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
 // slow tests, clusters and kubelets take longest: they start first, and the quick files run beside them
-const rankOf = (file) => (isSlow(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
+const rankOf = (file) =>
+  isSlow(file) || waitsLong(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2;
 const wanted = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
   .sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
@@ -182,7 +183,7 @@ function report(result) {
   console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${cpu}`);
   for (const name of result.skipped) console.log(`     skipped: ${name}`);
   for (const text of result.measured) console.log(`     ${text}`);
-  if (result.failed > 0) console.log(withoutPassed(result.output).replace(/^/gm, '     '));
+  if (result.failed > 0) console.log(withSourcePositions(root, withoutPassed(result.output)).replace(/^/gm, '     '));
 }
 
 if (files.some(startsClusters)) {
