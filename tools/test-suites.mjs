@@ -90,12 +90,12 @@ export const waitingTests = [
 /** These files run only on Linux. They unpack images with GNU tar, or read the mounts from /proc. */
 export const linuxOnly = [
   'cli/images/image-actions',
-  'cluster/balancer/sockets/pull-socket',
   'node/images/damaged-store',
   'node/images/hello/hello-image',
   'node/images/image-pull',
   'node/images/image-store',
   'node/images/lower-links',
+  'node/images/pull-socket',
   'node/images/registry/proxy',
   'node/images/registry/registry-client',
   'node/images/unpack',

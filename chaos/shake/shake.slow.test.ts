@@ -30,7 +30,7 @@ for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
 }
 
 for (const operator of [...Object.keys(bugs).map((name) => `${name} fixed`), 'heartbeat']) {
-  void t.test(`the operator "${operator}" passes all fault plans of shake()`, async (t) => {
+  void t.test(`the operator "${operator}" passes all test cases of shake()`, async (t) => {
     const { findings, plans } = await shakeOperator(operator);
     t.strictSame(findings, []);
     t.ok(plans.filter(({ outcome }) => outcome === 'passed').length >= 8);

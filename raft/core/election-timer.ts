@@ -71,7 +71,7 @@ export class ElectionTimer {
   /** Called when the election timeout starts a campaign. Allows quick retries in case that campaign fails. */
   allowRetries(): void {
     this.#begin('election timeout', retriesAfterTimeout);
-    this.#planAfterGrace();
+    this.#scheduleAfterGrace();
   }
 
   /** Schedules the next early campaign after a failed one, if any attempts are left. */
@@ -82,7 +82,7 @@ export class ElectionTimer {
 
   /** Postpones a planned early campaign, because another member asks for pre-votes. */
   yieldEarly(): void {
-    if (this.#earlySteps > 0) this.#planAfterGrace();
+    if (this.#earlySteps > 0) this.#scheduleAfterGrace();
   }
 
   /**
@@ -124,7 +124,7 @@ export class ElectionTimer {
     if (this.#graceTicksLeft > 0 || this.#earlySteps === 0 || --this.#earlySteps > 0) return undefined;
     this.#attempts++;
     this.#attemptsLeft--;
-    this.#planAfterGrace();
+    this.#scheduleAfterGrace();
     return this.#reason;
   }
 
@@ -142,7 +142,7 @@ export class ElectionTimer {
     this.#attemptsLeft = attempts;
   }
 
-  #planAfterGrace(): void {
+  #scheduleAfterGrace(): void {
     this.#graceTicksLeft = this.#graceTicks;
     this.#earlySteps = this.#steps;
   }

@@ -265,7 +265,7 @@ export class RaftMember implements RaftNode, TransportEvents {
 
   onPeerUp(peer: NodeId): void {
     this.#links.up(peer);
-    if (!this.#stopping) this.#leadership.planFirstCampaign();
+    if (!this.#stopping) this.#leadership.scheduleFirstCampaign();
   }
 
   onSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {

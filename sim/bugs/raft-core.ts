@@ -16,7 +16,7 @@ export const coreBugs: readonly Bug[] = [
       {
         file: 'raft/core/election-timer.ts',
         find: 'awaitElection(): void {\n    this.elapsed = 0;',
-        replace: 'awaitElection(): void {\n    this.elapsed = 0;\n    return this.#planAfterGrace();',
+        replace: 'awaitElection(): void {\n    this.elapsed = 0;\n    return this.#scheduleAfterGrace();',
       },
       {
         file: 'raft/core/raw-node.ts',

@@ -80,7 +80,7 @@ export class Leadership {
    * Lets members that all start together elect a leader without waiting for an election timeout;
    * see firstCampaignDelayMs.
    */
-  planFirstCampaign(): void {
+  scheduleFirstCampaign(): void {
     const { raw, clock, options, enter, id, isUp } = this.#host;
     if (this.#cancelFirstCampaign !== undefined || this.history.count > 0) return;
     const delayMs = firstCampaignDelayMs(id, raw.status().confState, options.heartbeatMs, isUp);

@@ -4,7 +4,7 @@ import { createServer } from 'node:tls';
 import t from 'tap';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
 import { pemTls } from '../tls.ts';
 import { openSocket } from './client-socket.ts';
 

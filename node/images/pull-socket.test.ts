@@ -2,12 +2,12 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { socketIn } from '../../../base/net/unix-socket.ts';
-import { digestOf } from '../../../node/images/digest.ts';
-import { ImageStore } from '../../../node/images/image-store.ts';
-import { makeImage } from '../../../node/images/testing/images.ts';
-import { startRegistry } from '../../../node/images/testing/registry.ts';
-import { servePulls } from '../../../node/images/pull-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
+import { digestOf } from './digest.ts';
+import { ImageStore } from './image-store.ts';
+import { makeImage } from './testing/images.ts';
+import { startRegistry } from './testing/registry.ts';
+import { servePulls } from './pull-socket.ts';
 
 void t.test('an image store pulls images through the balancer, and receives pull errors', async (t) => {
   const root = t.testdir();
@@ -18,7 +18,7 @@ void t.test('an image store pulls images through the balancer, and receives pull
   const image = makeImage([['app']]);
   registry.putImage('latest', image);
   const program = process.argv[1];
-  process.argv[1] = fileURLToPath(new URL('../../../bin/kuorum.mjs', import.meta.url));
+  process.argv[1] = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
   const pulls = await servePulls({ runDir });
   t.teardown(async () => {
     await pulls.stop();

@@ -1,1 +1,0 @@
-export { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
