@@ -28,7 +28,9 @@ export async function mountDevice(
 ): Promise<string> {
   if (await isMounted(folder)) return folder;
   await formatting.run(device, async () => {
-    if ((await contentOf(device)) === '') await run(`mkfs.${fsType}`, [device]);
+    if ((await contentOf(device)) !== '') return;
+    if (options.includes('ro')) throw new Error(`cannot mount the unformatted device ${device} read-only`);
+    await run(`mkfs.${fsType}`, [device]);
   });
   await mkdir(folder, { recursive: true });
   await run('mount', ['-o', ['defaults', ...options].join(), device, folder]);
