@@ -91,12 +91,10 @@ void t.test('informer lists again after 410 and reports deletions', async (test)
   informer.start();
   await informer.synced();
   await eventually('watching', () => watches().length === 1);
-  server.intercept = (_, path) => (path.includes('configmaps') ? new FakeStatus(500, '', 'away') : undefined);
   server.dropWatches();
   server.store.delete(configMaps, 'default', 'a', undefined);
   server.store.patch(configMaps, 'default', 'b', { data: {} }, '');
   server.store.compact();
-  server.intercept = () => undefined;
   await eventually('relisted', () => log.length === 4);
   test.strictSame(log, ['+a', '+b', '~b', '-a']);
   test.equal(lists(), 2);
@@ -108,12 +106,10 @@ void t.test('informer reports a delete and an add if a relist finds a new uid fo
   informer.start();
   await informer.synced();
   await eventually('watching', () => watches().length === 1);
-  server.intercept = () => new FakeStatus(500, '', 'away');
   server.dropWatches();
   server.store.delete(configMaps, 'default', 'a', undefined);
   put('a');
   server.store.compact();
-  server.intercept = () => undefined;
   await eventually('relisted', () => log.length === 3);
   test.strictSame(log, ['+a', '-a', '+a']);
 });

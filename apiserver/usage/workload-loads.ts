@@ -34,17 +34,18 @@ const readySinceMs = ({ status }: Pod): number =>
 
 const isUsable = (pod: Pod): boolean => pod.metadata?.deletionTimestamp === undefined && isReady(pod);
 
-/** `pods` is 0 if the last ready pod was deleted or became unready after the caller had read it. */
+/** Returns one pod's share of a load. `pods` can be 0, because the last ready pod may vanish during the request. */
 const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> => ({
   ...(nanoCores !== undefined && { nanoCores: nanoCores / Math.max(pods, 1) }),
   ...(bytes !== undefined && { bytes: bytes / Math.max(pods, 1) }),
 });
 
 /**
- * Divides the load in a workload's annotation among its ready pods, as a load balancer does.
- * It caches its results, so create a new instance for each request:
+ * Divides the load in a workload's annotation among its ready pods, as a load balancer does:
  *
  *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
+ *
+ * It caches its results, so create a new instance for each request.
  */
 export class WorkloadLoads {
   readonly #store: Store;

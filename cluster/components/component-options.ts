@@ -44,8 +44,8 @@ export type FlagChecker = (layout: Layout, options: ComponentOptions) => Promise
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
 /**
- * Reads the options of `startCluster()` from the environment, and merges them with the flags of cluster.yaml. Flags
- * that the options set for a component replace that component's flags in cluster.yaml.
+ * Reads the options of `startCluster()` from the environment, and merges them with the flags of cluster.yaml. If the
+ * options have flags for a component, they replace all of that component's flags in cluster.yaml.
  */
 export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
   const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;

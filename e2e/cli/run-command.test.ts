@@ -76,7 +76,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), []);
   });
 
-  await t.test('the exit code is that of the command, even if nobody reads the messages', async (t) => {
+  await t.test('kuorum run exits with the code of its command, even if its stderr is closed', async (t) => {
     const file = join(t.testdir(), 'x.tgz');
     const { command, args, env } = kuorumProgram(['run', '--record', file, '--', 'sh', '-c', 'exit 3']);
     const run = spawn(command, args, { env: { ...process.env, ...env, TMPDIR: temporary } });

@@ -36,7 +36,7 @@ function ask(port: number, { path, body, method = 'POST', headers = {}, lines }:
         if (lines !== undefined && text.split('\n').length > lines) done();
       });
       response.on('end', done);
-      response.on('error', () => {});
+      response.on('error', reject);
     });
     request.on('error', reject);
     request.setTimeout(120_000, () => request.destroy(new Error(`no answer to ${path}`)));

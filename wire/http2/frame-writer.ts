@@ -7,7 +7,7 @@ import { OutBuffer } from './out-buffer.ts';
 import { SendWindows } from './send-windows.ts';
 import type { SendingStream } from './sending-stream.ts';
 
-/** A stream whose received data waits for a reader. */
+/** The counters of a stream that decide when to send a WINDOW_UPDATE. */
 export interface ReceivingStream {
   readonly id: number;
   /** received bytes that are not yet acknowledged with a window update */

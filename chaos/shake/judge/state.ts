@@ -52,7 +52,7 @@ export function namedOf(object: KubeObject): Named {
   // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // mask timestamps in names, because two parallel runs may get the same one, and the name would then seem fixed
+  // mask timestamps in names: two parallel runs may get the same timestamp, and the name would then count as stable
   return {
     kind: kindOf(object),
     namespace,

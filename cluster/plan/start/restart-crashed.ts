@@ -23,8 +23,8 @@ export interface RestarterOptions {
 }
 
 /**
- * Resolves when a file in `dataDir` or `runDir` changes, because a command may have enabled restarts by saving the
- * settings or starting the link process. Resolves at once if these folders cannot be watched.
+ * Waits for any change in `dataDir` or `runDir`. A command that turns restarts on changes one of them: it saves the
+ * settings, or joins another machine. Resolves at once if these folders cannot be watched.
  */
 async function untilRestartsMayBeOn(
   { dataDir, runDir }: Layout,

@@ -6,7 +6,7 @@ import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { saveState } from '../../state/layout/state.ts';
 import { isSingleProcess, noteSingleProcess } from './single-process.ts';
 
-void t.test('a cluster counts as a single process only while that process lives', async (t) => {
+void t.test('the marker of a single-process cluster is ignored once its pid is reused', async (t) => {
   const layout = saveState({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
   t.notOk(isSingleProcess(layout));
   noteSingleProcess(layout);

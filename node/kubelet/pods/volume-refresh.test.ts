@@ -28,7 +28,7 @@ async function startPods(test: Test, ...names: string[]) {
   };
 }
 
-void t.test('a terminating pod gets changes, and an event if a refresh fails', async (t) => {
+void t.test('the volumes of a terminating pod are still refreshed, and a failure records an event', async (t) => {
   const { server, setData, valueIn, events } = await startPods(t, 'a');
   server.store.delete(pods, 'default', 'a', { gracePeriodSeconds: 600 });
   await eventually('the pod terminates', () => events().some(({ reason }) => reason === 'Killing'));
@@ -40,7 +40,7 @@ void t.test('a terminating pod gets changes, and an event if a refresh fails', a
   t.equal(valueIn('a'), '2');
 });
 
-void t.test('a refresh that hangs delays only the removal of its own pod’s folder', async (t) => {
+void t.test('a hanging refresh blocks no other pod, but delays the removal of its own pod’s folder', async (t) => {
   const { server, setData, valueIn, folderOf } = await startPods(t, 'a', 'b');
   let release = (): void => {};
   const hanging = new Promise<void>((resolve) => (release = resolve));

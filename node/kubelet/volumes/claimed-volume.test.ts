@@ -85,7 +85,7 @@ void t.test('a volume’s folder is found by name, and is not recreated if it is
   t.teardown(() => rm(top, { recursive: true }));
   const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));
   const [first, second] = await Promise.all([open('first'), open('first')]);
-  t.equal(first.id, second.id, 'nodes that share a volumes folder get the same volumes ID');
+  t.equal(first.id, second.id, 'nodes that share a volumes folder get the same ID for that folder');
   const path = join(first.folder, 'of-db');
   const db = volume('db', { hostPath: { path } }, { [volumesIdAnnotation]: first.id });
   t.equal(await first.folderOf(db), path);
@@ -122,7 +122,11 @@ void t.test('the node removes the volume folders listed in its annotations, and 
   const removed = { metadata: { name: gone ?? '', annotations: { [volumesIdAnnotation]: volumes.id ?? '' } } };
   await volumes.folderOf(removed);
   await volumes.removeRequested(client, node);
-  await t.rejects(volumes.folderOf(removed), { message: /is missing/ }, 'a restored volume does not begin empty');
+  await t.rejects(
+    volumes.folderOf(removed),
+    { message: /is missing/ },
+    'a volume that a backup brings back reports its missing data',
+  );
   t.equal(server.store.get(nodes, '', 'n1').metadata?.annotations?.[key], 'removed');
   await t.rejects(stat(join(volumes.folder, gone ?? '')));
   t.ok(await stat(join(volumes.folder, stays ?? '')));

@@ -16,7 +16,7 @@ export class DataDirLockedError extends Error {
     super(
       `data directory ${dir} is in use by process ${pid}${pid === process.pid ? ' (this one)' : ''}. ` +
         'Stop that process, or name another data directory: two members must never share one. ' +
-        'If this directory is only a copy of the one in use, delete its files lock.*',
+        'If this directory is only a copy of the one in use, delete the `lock.*` files in the copy',
     );
     this.pid = pid;
   }
@@ -50,7 +50,7 @@ const ownNonces = new Set<string>();
  *     A: claims, lists, sees only itself: holds        B: claims, lists, sees A: removes its own claim, gives up
  *
  * Two processes cannot both hold the lock: each lists the directory after writing its claim, so the later one
- * sees the earlier claim.
+ * sees the earlier claim. That holds only within one PID namespace; beyond it, LevelDB's own lock protects a store.
  */
 export async function lockDataDir(dir: string): Promise<DataDirLock> {
   try {
@@ -68,7 +68,7 @@ export async function lockDataDir(dir: string): Promise<DataDirLock> {
   }
 }
 
-/** Runs `read` under the lock, or without it if the directory is read-only or full, and no process holds the lock. */
+/** Runs `read` under the lock. A read-only or full directory is read without it. Throws if the directory is in use. */
 export async function readLocked<T>(dir: string, read: () => Promise<T>): Promise<T> {
   const lock = await lockDataDir(dir).catch(async (error: unknown) => {
     if (error instanceof DataDirLockedError) throw error;
