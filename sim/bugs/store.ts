@@ -134,8 +134,8 @@ export const storeBugs: readonly Bug[] = [
     edits: [
       {
         file: proposer,
-        find: '      entry.proposedAtMs = this.#clock.monotonicMs();\n',
-        replace: `      entry.proposedAtMs = this.#clock.monotonicMs();
+        find: 'sequence, commands, proposal }));\n',
+        replace: `sequence, commands, proposal }));
       for (const waiter of entry.waiters) waiter.resolve({ header: { revision: 0 } });
 `,
       },
