@@ -26,6 +26,7 @@ void t.test('a member that cannot campaign refuses pre-votes for only one electi
       node.tick();
     }
     t.equal(refusedTicks, electionTicks, `seed ${seed}`);
+    t.equal(node.leader, '', 'it no longer names the silent leader');
     hearLeader();
     t.ok(isRefused(), 'a heartbeat starts a new lease');
   }

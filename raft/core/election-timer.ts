@@ -31,8 +31,6 @@ export class ElectionTimer {
   readonly #random: RandomBelow;
   readonly #rank: () => number;
   #timeoutTicks: number;
-  /** true after a timeout, until a leader is heard or the term or role changes. A learner keeps its role */
-  #hasTimedOut = false;
   #earlySteps = 0;
   #attempts = 0;
   #attemptsLeft = 0;
@@ -52,12 +50,10 @@ export class ElectionTimer {
   restart(): void {
     this.elapsed = 0;
     this.#timeoutTicks = this.#draw();
-    this.#hasTimedOut = false;
   }
 
   /** Stops early campaigns, because there is a leader. */
   heardLeader(): void {
-    this.#hasTimedOut = false;
     this.elapsed = 0;
     this.cancelEarly();
   }
@@ -117,7 +113,6 @@ export class ElectionTimer {
     if (this.elapsed >= this.#timeoutTicks) {
       this.restart();
       this.cancelEarly();
-      this.#hasTimedOut = true;
       return true;
     }
     if (this.#graceTicksLeft > 0) this.#graceTicksLeft--;
@@ -138,7 +133,7 @@ export class ElectionTimer {
    * no other candidate (thesis, section 4.2.3).
    */
   get withinLease(): boolean {
-    return !this.#hasTimedOut && this.elapsed < this.#electionTicks;
+    return this.elapsed < this.#electionTicks;
   }
 
   #begin(reason: CampaignReason, attempts: number): void {

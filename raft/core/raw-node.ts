@@ -94,7 +94,8 @@ export class RawNode implements RawNodeApi {
     this.#raft.closedLeader = '';
     // retry elections early only with pre-vote; without it, each retry increments the term and can depose a leader
     if (config.preVote) timer.allowRetries();
-    maybeCampaign(this.#raft, 'election timeout');
+    // a member that cannot campaign forgets the leader too, because its restarted timer would renew the leader's lease
+    if (!maybeCampaign(this.#raft, 'election timeout')) this.#raft.setLeader('', 'election timeout');
   }
 
   get ticksAtRest(): number {
