@@ -309,8 +309,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/log/persister.ts',
-        find: '      await before;\n',
-        replace: '',
+        find: 'this.#restores.then(() => this.#restore(snapshot))',
+        replace: 'this.#restore(snapshot)',
       },
       {
         file: 'raft/runtime/applier.ts',

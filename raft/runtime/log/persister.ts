@@ -20,7 +20,10 @@ export interface PersisterHost {
 /** Writes a Ready to disk. Then sends the messages that had to wait for the write, and restores any snapshot. */
 export class Persister {
   readonly #host: PersisterHost;
-  #restoring: Promise<void> | undefined;
+  /** Restores run one after another. This resolves when the last one has ended and removed the files that it outdates */
+  #restores: Promise<void> = Promise.resolve();
+  /** the index of the newest snapshot that the state machine has restored */
+  #restoredTo: LogIndex = 0;
   /** the index of the newest snapshot that replaced the log */
   #resetTo: LogIndex = 0;
 
@@ -29,7 +32,7 @@ export class Persister {
   }
 
   get isRestoring(): boolean {
-    return this.#restoring !== undefined;
+    return this.#restoredTo < this.#resetTo;
   }
 
   persist(ready: Ready): void {
@@ -46,8 +49,8 @@ export class Persister {
   }
 
   /** Resolves when no restore is under way. */
-  async stop(): Promise<void> {
-    await this.#restoring;
+  stop(): Promise<void> {
+    return this.#restores;
   }
 
   #persisted({ snapshot, entries, afterAppend }: Pick<Ready, 'snapshot' | 'entries' | 'afterAppend'>): void {
@@ -56,10 +59,7 @@ export class Persister {
     if (snapshot !== undefined) {
       window.reset(snapshot);
       this.#resetTo = snapshot.index;
-      const restoring = this.#restore(snapshot, this.#restoring, () => {
-        if (this.#restoring === restoring) this.#restoring = undefined;
-      });
-      this.#restoring = restoring;
+      this.#restores = this.#restores.then(() => this.#restore(snapshot));
     }
     const last = entries.at(-1);
     if (last !== undefined) {
@@ -73,11 +73,10 @@ export class Persister {
    * Restores the state machine from a received snapshot. The snapshot file and its record in the WAL are already
    * durable, so after a crash the next start repeats the restore.
    */
-  async #restore(meta: SnapshotMeta, before: Promise<void> | undefined, done: () => void): Promise<void> {
+  async #restore(meta: SnapshotMeta): Promise<void> {
     const { parts, applier, cutter, enter } = this.#host;
     const { recovered, log, faultPoint, raw } = parts;
     try {
-      await before;
       if (meta.index < this.#resetTo) {
         cutter.resume();
         return; // a newer snapshot has arrived
@@ -86,7 +85,7 @@ export class Persister {
       await applier.restore(meta, async () => (await recovered.snapshots.load(meta.index)).chunks);
       await faultPoint?.('raftAfterApplySnap');
       log.info({ index: meta.index, term: meta.term }, 'restored the state machine from a snapshot');
-      done();
+      this.#restoredTo = meta.index;
       cutter.resume();
       enter(() => raw.snapshotRestored(meta.index));
       this.#host.onRestored();
