@@ -12,6 +12,7 @@ import {
   podDisruptionBudgets,
   pods,
   replicaSets,
+  resourceQuotas,
   serviceAccounts,
 } from '../../client/resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
@@ -130,4 +131,10 @@ void t.test('a constantly updated HorizontalPodAutoscaler gets its status', asyn
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'missing' };
   await busy.create({ metadata, spec: { scaleTargetRef, maxReplicas: 2 } }, 'default');
   await test.resolves(eventually('it has a status', async () => Boolean((await find())?.status?.conditions)));
+});
+
+void t.test('a constantly updated ResourceQuota gets its status', async (test) => {
+  const { busy, find } = await start(test, 'resourcequota-controller', resourceQuotas);
+  await busy.create({ metadata, spec: { hard: { pods: '2' } } }, 'default');
+  await test.resolves(eventually('it has a status', async () => (await find())?.status?.used?.['pods'] === '0'));
 });

@@ -1,3 +1,4 @@
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import { resourceQuotas } from '../../../client/resources.ts';
 import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -23,7 +24,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     async reconcile(quota) {
       const status = plannedStatus(quota, await usage.count(quota));
       if (status === undefined) return undefined;
-      await context.client.resource(resourceQuotas).updateStatus({ ...quota, status });
+      await overwriteStatus(context.client.resource(resourceQuotas), quota, status, ['/spec']);
       return { requeueAfterMs: secondCheckMs };
     },
   });
