@@ -6,6 +6,7 @@ import { networkInterfaces } from 'node:os';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import { dialUpgrade, type NotUpgraded, type Upgraded, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
 import { withoutBrackets } from '../../base/net/host-port.ts';
+import { isLoopback } from '../../base/net/ip-address.ts';
 import { descriptorShortage } from '../../base/system/descriptor-reserve.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { canonicalAddress } from './cluster-addresses.ts';
@@ -42,12 +43,12 @@ export interface KnownAddresses {
   ): Promise<string | undefined>;
 }
 
-const isLoopback = (address: string): boolean =>
-  address.startsWith('127.') || ['::1', '0.0.0.0', '::'].includes(address);
+/** A connection to the unspecified address goes to loopback, too. */
+const reachesLoopback = (address: string): boolean => isLoopback(address) || address === '0.0.0.0' || address === '::';
 
 /** True for this machine's own addresses. A connection to one of them never leaves the machine. */
 function isOwnAddress(address: string): boolean {
-  if (isLoopback(address)) return true;
+  if (reachesLoopback(address)) return true;
   const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   return own.some((each) => canonicalAddress(each.address) === address);
 }
@@ -89,7 +90,9 @@ export class Egress {
   proxyTo(destination: Destination | undefined, host = ''): ConnectProxy | undefined {
     const way = destination && this.#selector[destination];
     if (way === undefined || way === 'direct') return undefined;
-    return 'socketPath' in way && way.isLocal === true && isLoopback(canonicalAddress(host) ?? '') ? undefined : way;
+    return 'socketPath' in way && way.isLocal === true && reachesLoopback(canonicalAddress(host) ?? '')
+      ? undefined
+      : way;
   }
 
   /** Sets the known addresses. Until this is called, only loopback addresses are allowed. */
@@ -99,7 +102,7 @@ export class Egress {
 
   #refusalAt(address: string): string | undefined {
     const canonical = canonicalAddress(address) ?? address;
-    if (isLoopback(canonical)) return undefined;
+    if (reachesLoopback(canonical)) return undefined;
     if (this.#known === undefined)
       return `the addresses of the cluster are not known yet, and ${address} may be one of them`;
     return this.#known.refusalAt(canonical, isOwnAddress);
@@ -109,7 +112,7 @@ export class Egress {
   async allow(host: string): Promise<void> {
     const bare = withoutBrackets(host);
     const address = canonicalAddress(bare);
-    if (address === undefined || !isLoopback(address)) await this.#known?.ready();
+    if (address === undefined || !reachesLoopback(address)) await this.#known?.ready();
     const refusal = isIP(bare) === 0 ? undefined : this.#refusalAt(bare);
     if (refusal !== undefined) throw new DialRefused(refusal);
   }
