@@ -5,3 +5,4 @@ shift 3
 mkfifo -m 600 $pipes || exit
 [ -z "$owner" ] || chown "$owner" $pipes
 exec setsid sh -c "$supervise" kuorum-container "$@" </dev/null >/dev/null 2>&1 &
+echo $!

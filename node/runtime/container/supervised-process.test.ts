@@ -192,3 +192,16 @@ void t.test('a container ends even if the disk has no room for its exit code', {
   await symlink('/dev/full', join(folder, 'exit.new'));
   t.hasStrict(await (await start()).ended, { code: 137, isLost: true });
 });
+
+for (const [when, script] of Object.entries({
+  'the disk has no room for the exit code': 'ln -s /dev/full exit.new; exit 1',
+  'the supervisor is killed': 'kill -KILL $PPID',
+})) {
+  void t.test(`a start fails instead of hanging if ${when}`, { skip: process.platform !== 'linux' }, async (t) => {
+    const options = { folder: t.testdir(), command: ['sh', '-c', script] };
+    let message: string | undefined;
+    SupervisedProcess.start(options as never).catch((error: Error) => (message = error.message));
+    await eventually('the start ends', () => message !== undefined);
+    t.equal(message, 'the container did not start');
+  });
+}

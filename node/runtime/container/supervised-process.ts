@@ -21,7 +21,7 @@ const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
 /**
- * The script that starts the supervisor.
+ * The script that starts the supervisor and prints its PID.
  * The supervisor opens the named pipes read-write, because a one-way open would block until the other end is open.
  */
 const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'utf8');
@@ -84,11 +84,13 @@ export class SupervisedProcess {
     const { folder, owner, hasInput, hasTerminal } = options;
     const pipes = ['stdout', 'stderr', 'seen', ...(hasInput || hasTerminal ? ['in'] : [])];
     const command = hasTerminal ? withTerminal(options.command, 'tty') : options.command;
-    await runProgram(['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command], {
-      cwd: folder,
-    });
-    const appeared = await waitForFile(folder, ['pid', 'exit']);
-    if (appeared === 'exit' && !existsSync(join(folder, 'pid'))) {
+    const argv = ['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command];
+    const supervisor = Number((await runProgram(argv, { cwd: folder })).split('\n').at(-1));
+    // a supervisor that is killed or finds the disk full leaves neither file
+    const lost = new AbortController();
+    const cancel = systemClock.every(pollMs, () => processStateOf(supervisor) === 'gone' && lost.abort());
+    await waitForFile(folder, ['pid', 'exit'], lost.signal).finally(cancel);
+    if (!existsSync(join(folder, 'pid'))) {
       markSeen(folder);
       throw new Error((await loggedError(join(folder, 'runtime.log'))) ?? 'the container did not start');
     }
