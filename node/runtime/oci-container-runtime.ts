@@ -9,6 +9,7 @@ import { Cgroups } from './oci/cgroups.ts';
 import { Containers, type ContainerRecord } from './container/containers.ts';
 import { findOciRuntime } from './oci/find-oci-runtime.ts';
 import { type OciRuntime, OciCommands } from './oci/oci-runtime.ts';
+import { unmountRoot } from './oci/root-file-system.ts';
 import type { Images } from './images.ts';
 import { makeTraversable } from './passable-folder.ts';
 import { machineLimits } from './machine-limits.ts';
@@ -132,8 +133,12 @@ export class OciContainerRuntime {
   }
 
   async stopSandbox(sandbox: SandboxRecord): Promise<void> {
-    await Promise.all(this.containers.of(sandbox).map((container) => this.containers.stop(container, 0)));
-    if (await this.sandboxes.stop(sandbox)) this.emit(containerEventType.stopped, sandbox.id, sandbox.id);
+    const containers = this.containers.of(sandbox);
+    await Promise.all(containers.map((container) => this.containers.stop(container, 0)));
+    if (!(await this.sandboxes.stop(sandbox))) return;
+    this.emit(containerEventType.stopped, sandbox.id, sandbox.id);
+    // a finished pod can stay for weeks, and each new container copies all mounts of its node
+    await Promise.all(containers.map(({ id }) => unmountRoot(this.containers.folderOf(id))));
   }
 
   async removeSandbox(sandbox: SandboxRecord): Promise<void> {

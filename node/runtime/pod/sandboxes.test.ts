@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import { ociMissing } from '../testing/busybox.ts';
-import { podNamed, testRuntime } from '../testing/runtime.ts';
+import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
 
 const skip = ociMissing() ?? false;
 
@@ -30,4 +30,16 @@ void t.test('a pod that fails on an unsupported host port releases its IP addres
   const portMappings = [{ protocol: sctp, containerPort: 80, hostPort: 8080 }];
   await t.rejects(client.call('RunPodSandbox', { config: { ...podNamed('refused', ''), portMappings } }), /SCTP/);
   await t.resolves(client.call('RunPodSandbox', { config: podNamed('next', '') }), 'the only address is free again');
+});
+
+void t.test('a stopped pod keeps no mounts, so its /dev/shm takes no memory', { skip }, async (t) => {
+  const { client, logs } = await testRuntime(t);
+  const { podSandboxId, containerId } = await startContainer(client, podNamed('job', logs), containerOf('true'));
+  const mounts = async (): Promise<string[]> =>
+    (await readFile('/proc/self/mounts', 'utf8'))
+      .split('\n')
+      .filter((line) => line.includes(podSandboxId) || line.includes(containerId));
+  t.not((await mounts()).length, 0);
+  await client.call('StopPodSandbox', { podSandboxId });
+  t.strictSame(await mounts(), []);
 });

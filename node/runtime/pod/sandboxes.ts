@@ -229,12 +229,11 @@ export class Sandboxes {
     this.#options.hostPorts.close(id);
     await this.#options.network.disconnect(id, ips);
     await removeNamespaces(this.#namespaces(id));
+    await removeSharedMemory(join(this.#options.folder, id));
   }
 
   async #clear(id: string, ips: readonly string[]): Promise<void> {
-    const folder = join(this.#options.folder, id);
     await this.#releaseNamespaces(id, ips);
-    await removeSharedMemory(folder);
-    await rm(folder, { recursive: true, force: true });
+    await rm(join(this.#options.folder, id), { recursive: true, force: true });
   }
 }
