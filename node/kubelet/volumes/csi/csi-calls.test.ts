@@ -168,3 +168,19 @@ void t.test('each new socket in plugins_registry is registered, whatever its nam
   await rm(first);
   await eventually('the driver is gone', () => nodeIds().length === 0);
 });
+
+void t.test('a kubelet that is killed while it unstages a volume finds the volume after its restart', async (t) => {
+  const found: string[][] = [];
+  const { volumes, plug, describe, podDir } = await start(t, async (call) => {
+    if (call !== 'unstage') return;
+    await volumes.start();
+    found.push(volumes.inUse);
+  });
+  describe({ attachRequired: false });
+  await plug('mock.sock', 'id');
+  for (const uid of ['a', 'b']) await volumes.publishPersistent(podWith(uid, 'disk'), podDir(uid), claimed('disk'));
+  for (const uid of ['a', 'b']) await volumes.unpublishAll(podDir(uid));
+  t.strictSame(found, [['kubernetes.io/csi/mock.test^disk']]);
+  await volumes.start();
+  t.strictSame(volumes.inUse, []);
+});

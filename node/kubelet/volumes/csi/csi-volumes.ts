@@ -301,30 +301,25 @@ export class CsiVolumes {
     const socket = this.#socketOf(driverName);
     const { targetPath = join(folder, 'mount') } = data;
     await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
-    await rm(join(folder, dataFile));
     if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // fails if other pods use it
     const name = uniqueVolumeName(driverName, volumeId);
-    if ((await this.#recorded()).has(name)) return;
-    if (stagingTargetPath !== '') {
-      await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath }).catch(
-        async (error: unknown) => {
-          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // restore the record for a retry
-          throw error;
-        },
-      );
+    const isLastUser = !(await this.#recorded(folder)).has(name);
+    if (isLastUser && stagingTargetPath !== '') {
+      await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath });
       for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
     }
-    this.#inUse.delete(name); // the next heartbeat reports the change
+    await rm(join(folder, dataFile)); // last, because a retry or a restarted kubelet needs it
+    if (isLastUser) this.#inUse.delete(name); // the next heartbeat reports the change
   }
 
-  /** Returns the unique names of all volumes that have a vol_data.json in a pod's folder. */
-  async #recorded(): Promise<Set<string>> {
+  /** Returns the unique names of all volumes that have a vol_data.json in a pod's folder, other than in `except`. */
+  async #recorded(except = ''): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
     const names = new Set<string>();
     for (const uid of await readdir(all).catch(() => [])) {
       const folder = podVolumes(join(all, uid));
       for (const name of await readdir(folder).catch(() => [])) {
-        const data = await readData(join(folder, name));
+        const data = join(folder, name) === except ? undefined : await readData(join(folder, name));
         if (data !== undefined) names.add(uniqueVolumeName(data.driverName, data.volumeHandle));
       }
     }
