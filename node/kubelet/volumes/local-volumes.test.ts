@@ -1,7 +1,8 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
+import { removalAnnotation, volumeNameOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { LocalVolumes } from './local-volumes.ts';
 
 const volumeOf = (name: string, { id = '' }: LocalVolumes) => ({
@@ -46,4 +47,37 @@ void t.test('maybeRemake gives an empty folder only to a volume that has lost it
   t.equal(statSync(await folderOf('lost')).mode & 0o777, 0o777);
   t.equal(statSync(await folderOf('kept')).mode & 0o777, 0o700);
   t.notOk(existsSync(join(volumes.folder, 'foreign')));
+});
+
+/** Opens a folder with two volumes that the provisioner asks to remove. `confirmed` gets the node's answers. */
+async function withRemovals(folder: string) {
+  const volumes = await LocalVolumes.open(folder);
+  const names = ['1', '2'].map((digit) => volumeNameOf(`0000000${digit}-1111-4222-8333-444444444444`));
+  const paths = await Promise.all(names.map((name) => volumes.folderOf(volumeOf(name, volumes))));
+  const keys = names.map(removalAnnotation);
+  const node = { metadata: { annotations: Object.fromEntries(keys.map((key) => [key, 'remove'])) } };
+  const confirmed: string[] = [];
+  const patch = async (_name: string, _type: string, { metadata }: typeof node) =>
+    confirmed.push(...Object.keys(metadata.annotations));
+  const remove = () => volumes.removeRequested({ resource: () => ({ patch }) } as never, node);
+  return { paths, keys, confirmed, remove };
+}
+
+const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'needs the right to mount';
+
+void t.test('a volume that cannot be removed does not block the removal of others', { skip }, async (t) => {
+  const { paths, keys, confirmed, remove } = await withRemovals(t.testdir());
+  const [stuck = ''] = paths;
+  execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', stuck]);
+  await t.rejects(remove(), { code: 'EBUSY' });
+  execFileSync('umount', [stuck]);
+  t.strictSame(confirmed, keys.slice(1));
+  await remove();
+  t.notOk(existsSync(stuck), 'the next try removes it');
+});
+
+void t.test('a heartbeat does not start a second removal of a volume that is being removed', async (t) => {
+  const { keys, confirmed, remove } = await withRemovals(t.testdir());
+  await Promise.all([remove(), remove()]);
+  t.strictSame(confirmed.sort(), keys);
 });

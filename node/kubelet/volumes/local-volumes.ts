@@ -40,6 +40,8 @@ export class LocalVolumes {
   readonly folder: string;
   /** the folders to search for volumes. They include the node's own folder, where older versions kept volumes */
   readonly #folders: readonly string[];
+  /** the volumes that are being removed. That can take minutes, and each heartbeat of the node asks again */
+  readonly #removing = new Set<string>();
 
   private constructor(folder: string, own: string) {
     this.folder = folder;
@@ -100,14 +102,22 @@ export class LocalVolumes {
 
   /**
    * Removes the volume folders that the provisioner lists in the Node's annotations, and confirms each removal in the
-   * annotations.
+   * annotations. Rejects if a volume cannot be removed, after it has removed the others.
    */
-  async removeRequested(client: KubeClient, node: Node): Promise<void> {
-    const names = removalsOf(node.metadata?.annotations, 'remove');
-    if (names.length === 0) return;
-    const paths = names.flatMap((name) => this.#folders.map((folder) => join(folder, name)));
-    for (const path of paths) await removeFolder(path);
-    const annotations = Object.fromEntries(names.map((name) => [removalAnnotation(name), 'removed']));
-    await client.resource(nodes).patch(node.metadata?.name ?? '', 'merge', { metadata: { annotations } });
+  async removeRequested(client: KubeClient, { metadata }: Node): Promise<void> {
+    const names = removalsOf(metadata?.annotations, 'remove').filter((name) => !this.#removing.has(name));
+    for (const name of names) this.#removing.add(name);
+    const errors: unknown[] = [];
+    for (const name of names) {
+      try {
+        for (const folder of this.#folders) await removeFolder(join(folder, name));
+        const annotations = { [removalAnnotation(name)]: 'removed' };
+        await client.resource(nodes).patch(metadata?.name ?? '', 'merge', { metadata: { annotations } });
+      } catch (error) {
+        errors.push(error);
+      }
+      this.#removing.delete(name);
+    }
+    if (errors.length > 0) throw errors[0];
   }
 }
