@@ -170,8 +170,10 @@ export class PodFiles {
     return name === undefined ? undefined : { metadata: { namespace, name, uid } };
   }
 
-  /** Returns the uids of all pods with a folder here. */
+  /** Returns the uids of all pods with a folder or with logs here. */
   async uids(): Promise<string[]> {
-    return readdir(join(this.#dataDir, 'pods')).catch(() => []);
+    const folders = await readdir(join(this.#dataDir, 'pods')).catch(() => []);
+    const logs = await readdir(join(this.#dataDir, 'logs', 'pods')).catch(() => []);
+    return [...folders, ...logs.flatMap((name) => /^[^_]+_[^_]+_([\w-]+)$/.exec(name)?.[1] ?? [])];
   }
 }
