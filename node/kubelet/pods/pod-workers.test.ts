@@ -127,3 +127,18 @@ void t.test('a container in an unknown state does not make its pod succeed', asy
   await eventually('the pod has a phase', () => phase() !== undefined);
   t.equal(phase(), 'Failed');
 });
+
+void t.test('a static pod whose file returns during its clean-up reports to its mirror pod', async (t) => {
+  const uids: unknown[] = [];
+  const patch = async (_name: string, _type: string, body: Pod) => uids.push(body.metadata?.uid) && body;
+  const { workers, stored } = runPod(t, 'app', longPull(t), {
+    cri: { call: async () => ({ items: [] }) },
+    client: { resource: () => ({ patch }) },
+    files: { terminationMessages: async () => new Map(), removeEmptyDirs: async () => {}, remove: async () => {} },
+    admit: () => undefined,
+  });
+  workers.gone('u');
+  workers.set(stored.pod, 'mirror');
+  await eventually('a status is written', () => uids.length > 0);
+  t.equal(uids[0], 'mirror');
+});

@@ -100,6 +100,7 @@ export class PodWorkers {
   /** Sets the current version of a pod, from the API server or a file. */
   set(pod: Pod, reportedAs = pod.metadata?.uid ?? ''): void {
     const record = this.#record(pod.metadata?.uid ?? '');
+    record.reportedAs = reportedAs;
     if (record.deleted) {
       record.returned = pod;
       return;
@@ -107,7 +108,6 @@ export class PodWorkers {
     noteEdits(record, pod);
     // a static pod without a mirror pod has no status in the API, so keep the one in memory
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
-    record.reportedAs = reportedAs;
     if (pod.metadata?.deletionTimestamp !== undefined) record.termination.abort();
     this.#queue.add(record.uid);
   }
@@ -369,7 +369,7 @@ export class PodWorkers {
     activity?.probes.delete(record.uid);
     this.#records.delete(record.uid);
     this.#times.forget(record.uid);
-    if (record.returned) this.set(record.returned);
+    if (record.returned) this.set(record.returned, record.reportedAs);
     log.debug({ pod: record.pod && keyOf(record.pod), uid: record.uid }, 'cleaned up after the pod');
   }
 }
