@@ -3,14 +3,13 @@ import { pullErrors } from '../images/arrived-images.ts';
 import { LostVolumeError, type EventSink } from './container-starter.ts';
 import type { StartError } from '../images/image-puller.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
-import { nextBackoff } from '../plan/restart-backoff.ts';
+import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 
-const startRetryMs = 2000;
+const startRetryMsFirst = 2000;
 const remountMs = 250;
 
 /**
- * Records the waiting reason for the container's status, and the time of the next attempt. Failed image pulls are
- * retried with a growing back-off.
+ * Records the waiting reason for the container's status, and the time of the next attempt.
  */
 export function startFailed(
   record: PodRecord,
@@ -25,12 +24,10 @@ export function startFailed(
     record.mountFailure = { retryAtMs: nowMs + remountMs, delayMs: remountMs };
     return;
   }
-  const isPull = pullErrors.has(error.reason);
-  let retryAtMs = nowMs + startRetryMs;
-  if (isPull) {
+  if (pullErrors.has(error.reason)) {
     const entry = nextBackoff(record.pulls.get(container.name), nowMs);
     record.pulls.set(container.name, entry);
-    retryAtMs = nowMs + entry.delayMs;
+    const retryAtMs = nowMs + entry.delayMs;
     event('Warning', 'Failed', `Failed to pull image "${container.image}": ${error.message}`);
     event('Warning', 'Failed', `Error: ${error.reason}`);
     const message = `Back-off pulling image "${container.image}"`;
@@ -44,5 +41,6 @@ export function startFailed(
     return;
   }
   event('Warning', 'Failed', `Error: ${error.message}`);
-  record.waiting.set(container.name, { reason: error.reason, message: error.message, retryAtMs });
+  const retry = nextRetry(record.waiting.get(container.name), startRetryMsFirst, nowMs);
+  record.waiting.set(container.name, { reason: error.reason, message: error.message, ...retry });
 }

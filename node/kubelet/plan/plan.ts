@@ -19,7 +19,7 @@ export interface PlanInput {
     PodRecord,
     | 'waiting'
     | 'restarts'
-    | 'sandboxFailedMs'
+    | 'sandboxFailure'
     | 'startsAnew'
     | 'stoppedSandboxes'
     | 'hookFailures'
@@ -36,7 +36,6 @@ export interface PlanInput {
   readonly nowMs: number;
 }
 
-const sandboxRetryMs = 1000;
 export const graceMsOf = (pod: Pod): number =>
   (pod.metadata?.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
 
@@ -253,7 +252,7 @@ function planSandbox(input: PlanInput, round: number): Plan {
     return { ...left, actions };
   }
   if (isOver(input, round)) return over;
-  const retryAtMs = record.sandboxFailedMs === undefined ? 0 : record.sandboxFailedMs + sandboxRetryMs;
+  const retryAtMs = record.sandboxFailure?.retryAtMs ?? 0;
   if (retryAtMs > nowMs) return { actions: [], wakeAtMs: retryAtMs, finished: false };
   const attempt = Math.max(-1, ...observed.sandboxes.map(({ metadata }) => metadata.attempt)) + 1;
   return { actions: [{ type: 'create-sandbox', attempt }], wakeAtMs: Infinity, finished: false };

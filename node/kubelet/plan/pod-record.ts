@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod, PodStatus, ResourceRequirements } from '../../../api/types/core-v1.ts';
-import type { BackoffEntry } from './restart-backoff.ts';
+import type { BackoffEntry, Retry } from './restart-backoff.ts';
 
 /**
  * Why a resize waits: it can never fit this node (Infeasible), the node lacks free resources now (Deferred), or a
@@ -12,12 +12,10 @@ export interface ResizePending {
   readonly message: string;
 }
 
-export interface Waiting {
+export interface Waiting extends Retry {
   /** a reason such as `ErrImagePull` */
   readonly reason: string;
   readonly message: string;
-  /** when to retry the step that failed, such as an image pull */
-  readonly retryAtMs: number;
   /** true if the image was absent at the last check */
   readonly lacksImage?: boolean;
 }
@@ -96,7 +94,7 @@ export interface PodRecord {
   readonly volumeGroups: Set<number>;
   /** set if a volume could not be mounted. The retry delay grows with each failure */
   mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;
-  sandboxFailedMs: number | undefined;
+  sandboxFailure: Retry | undefined;
   /** set if the pod is simulated because its images are missing; holds the explanation */
   simulatedBecause: string | undefined;
   /** true if a simulated pod's images have become available, so the pod must restart with real containers */
@@ -135,7 +133,7 @@ export const newRecord = (uid: string): PodRecord => ({
   volumes: new Map(),
   volumeGroups: new Set(),
   mountFailure: undefined,
-  sandboxFailedMs: undefined,
+  sandboxFailure: undefined,
   simulatedBecause: undefined,
   startsAnew: false,
   stoppedSandboxes: new Set(),

@@ -29,6 +29,23 @@ export function nextBackoff(
   return { delayMs, updatedMs: nowMs };
 }
 
+/** When to repeat a step that has failed, and the delay that led to that time. */
+export interface Retry {
+  readonly retryAtMs: number;
+  readonly delayMs?: number;
+}
+
+const retryMsMax = 10_000;
+
+/**
+ * Plans the next try to create a sandbox or a container. The delay grows slowly, so that a pod starts soon after a
+ * quick fix. It ends at Kubernetes' 10 s, because each try may start programs and mount file systems.
+ */
+export function nextRetry(last: Retry | undefined, firstMs: number, nowMs: number): Retry {
+  const delayMs = last?.delayMs === undefined ? firstMs : Math.min(retryMsMax, Math.round(last.delayMs * 1.1));
+  return { retryAtMs: nowMs + delayMs, delayMs };
+}
+
 /** Rounds a duration to seconds, and formats it as Go does: `10s`, `2m40s`, `5m0s`. */
 export function durationText(ms: number): string {
   const seconds = Math.round(ms / 1000);

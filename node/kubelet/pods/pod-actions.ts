@@ -28,7 +28,7 @@ import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
 import { forgetContainer, type PodRecord } from '../plan/pod-record.ts';
 import { allocatedPod, noteResources } from '../plan/resize.ts';
-import { nextBackoff } from '../plan/restart-backoff.ts';
+import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
 import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
 import { sandboxConfigOf } from '../containers/sandbox-config.ts';
@@ -62,6 +62,7 @@ export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
 type Resize = Extract<Action, { type: 'resize-container' }>;
 type Start = Extract<Action, { type: 'start-container' }>;
 
+const sandboxRetryMsFirst = 1000;
 const mountRetryMsFirst = 500;
 const mountRetryMsMax = 10_000;
 /** The longest time that a container's restart waits for the pod's ConfigMap and Secret volumes to be refreshed. */
@@ -266,9 +267,9 @@ export class PodActions {
       const because = await this.#simulatedBecause(pod, event);
       const config = await this.#sandboxConfig(pod, attempt, runtimeHandler, because, event);
       await cri.call('RunPodSandbox', { config, runtimeHandler });
-      record.sandboxFailedMs = undefined;
+      record.sandboxFailure = undefined;
     } catch (error) {
-      record.sandboxFailedMs = elapsedMs(clock);
+      record.sandboxFailure = nextRetry(record.sandboxFailure, sandboxRetryMsFirst, elapsedMs(clock));
       const origin = error instanceof GrpcError ? 'rpc error: ' : '';
       event('Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${origin}${messageOf(error)}`);
     }

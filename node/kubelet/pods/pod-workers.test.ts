@@ -142,3 +142,26 @@ void t.test('a static pod whose file returns during its clean-up reports to its 
   await eventually('a status is written', () => uids.length > 0);
   t.equal(uids[0], 'mirror');
 });
+
+for (const [what, items] of Object.entries({ sandbox: [], container: undefined })) {
+  void t.test(`a ${what} that cannot be created is retried soon at first, and later every 10 s`, async (t) => {
+    let nowMs = 0;
+    const triesMs: number[] = [];
+    const after = (delayMs: number, action: () => void) =>
+      systemClock.after(0, () => {
+        nowMs += delayMs;
+        action();
+      });
+    runPod(t, 'not a name', longPull(t), {
+      ...(items && { cri: { call: async () => ({ items }) } }),
+      clock: { ...systemClock, monotonicMs: () => nowMs, after },
+      admit: () => undefined,
+      sources: { runtimeHandler: () => Promise.reject(new Error('no such class')) },
+      recorder: { event: () => triesMs.push(nowMs) },
+    });
+    await eventually('it fails 40 times', () => triesMs.length >= 40);
+    const delayMsAfter = (i: number): number => Math.round(triesMs[i + 1]! - triesMs[i]!);
+    t.ok(delayMsAfter(3) < 3000);
+    t.equal(delayMsAfter(38), 10_000);
+  });
+}
