@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
-import { configMaps, namespaces, services } from '../../../client/resources.ts';
+import { configMaps, namespaces, pods, services } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
@@ -33,4 +33,25 @@ void t.test('an object that is stored after its namespace is gone is deleted, un
   await eventually('the name is reused', () => store.find(namespaces, '', 'reused'));
   await sleep(200);
   t.ok(store.find(configMaps, 'reused', 'new'));
+});
+
+void t.test('a namespace that is stuck in Terminating is checked less often', async (t) => {
+  let aheadMs = 0;
+  const delaysMs: number[] = [];
+  const after: Clock['after'] = (ms, action) => {
+    delaysMs.push(ms);
+    return systemClock.after(ms, action);
+  };
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs, after };
+  const { store, create } = await startCluster(t, {
+    controllers: ['namespace-controller'],
+    leaderElect: false,
+    clock,
+  });
+  create(pods, { metadata: { name: 'held', finalizers: ['example.com/x'] }, spec: {} });
+  store.delete(namespaces, '', 'default', undefined);
+  await eventually('it is checked again soon', () => delaysMs.includes(2_000));
+  t.notOk(delaysMs.includes(8_000));
+  aheadMs = 3_600_000;
+  await eventually('it is checked again later', () => delaysMs.includes(8_000));
 });

@@ -19,6 +19,9 @@ const finalizerName = 'kubernetes';
  */
 const soonMs = 500;
 const laterMs = 2_000;
+/** A namespace can be stuck for weeks, and each check lists all resources. So we slow down to Kubernetes' delay. */
+const stuckAfterMs = 120_000;
+const stuckMs = 8_000;
 const parallelResources = 8;
 /**
  * A create request that began before the deletion can end after it, for example if a webhook is slow. Kubernetes waits
@@ -38,6 +41,7 @@ const isLeaving = ({ metadata, spec }: Namespace): boolean =>
 export function namespaceController(context: ControllerContext): Controller {
   const client = context.client.resource(namespaces);
   const emptier = new NamespaceEmptier(context);
+  const firstCheckMs = new Map<string, number>();
   const sweeps = keyReconciler(context, {
     name: 'namespace-late-objects',
     workers: 1,
@@ -54,8 +58,12 @@ export function namespaceController(context: ControllerContext): Controller {
       if (!namespace || !isLeaving(namespace)) return undefined;
       const again = await ifFound(emptier.empty(namespace, name, signal));
       if (!again) sweeps.enqueue(name, lateObjectsMs);
-      return again;
+      const nowMs = context.clock.monotonicMs();
+      const sinceMs = firstCheckMs.get(name) ?? nowMs;
+      firstCheckMs.set(name, sinceMs);
+      return again && nowMs - sinceMs > stuckAfterMs ? { requeueAfterMs: stuckMs } : again;
     },
+    forget: (name) => firstCheckMs.delete(name),
   });
   return combinedController(deletions, sweeps);
 }
