@@ -234,3 +234,34 @@ void t.test('a volume stays attached while its use by the node is missing from t
   await eventually('the pod is handled', () => reads() > 1 || attachments().length === 0);
   t.equal(attachments().length, 1);
 });
+
+void t.test('a new or waiting attachment causes no list of all attachments', async (t) => {
+  const { server, list, runOn } = await withMountedVolume(t, systemClock, ['ReadWriteOnce']);
+  const before = server.requests.length;
+  runOn('n2');
+  await eventually('the second pod waits', () => list(events).length > 0);
+  t.strictSame(
+    server.requests.slice(before).filter((line) => /^GET .*\/volumeattachments(\?(?!.*watch)|$)/.test(line)),
+    [],
+  );
+});
+
+void t.test('a ReadWriteOnce volume stays on one node while its attachment is missing from the cache', async (t) => {
+  const { server, store, list, patch, runOn, attachments } = await withMountedVolume(t, systemClock, ['ReadWriteOnce']);
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  patch(nodes, 'n1', { status: { volumesInUse: [] } });
+  await eventually('the volume is detached', () => attachments().length === 0);
+  await sleep(200);
+  server.intercept = (method, path) =>
+    method === 'GET' && path.endsWith('/volumeattachments') ? new FakeStatus(503, 'ServiceUnavailable', '') : undefined;
+  server.dropWatches();
+  runOn('n2');
+  await eventually('the volume is attached', () => attachments().length === 1);
+  store.delete(pods, 'default', 'n2', { gracePeriodSeconds: 0 });
+  runOn('n3');
+  await eventually('the pod is handled', () => list(events).length > 0 || attachments().length > 1);
+  t.strictSame(
+    attachments().map(({ spec }) => spec.nodeName),
+    ['n2'],
+  );
+});

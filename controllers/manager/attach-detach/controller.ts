@@ -22,7 +22,7 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
+import { keyOf, type KubeClient, type Lister, type ResourceClient } from '../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -117,6 +117,25 @@ function holdersOf(
   return holders;
 }
 
+/**
+ * Returns the cached attachments, and those that we have created but the cache lacks. `unseen` names the attachments
+ * that we tried to create. A name is removed once the cache shows it or the server lacks it.
+ */
+async function withUnseen(
+  resource: ResourceClient<VolumeAttachment>,
+  cache: Lister<VolumeAttachment>,
+  unseen: Set<string>,
+): Promise<VolumeAttachment[]> {
+  const all = [...cache.list()];
+  for (const each of all) unseen.delete(keyOf(each));
+  for (const name of unseen) {
+    const found = await ifFound(resource.get(name));
+    if (found) all.push(found);
+    else unseen.delete(name);
+  }
+  return all;
+}
+
 /** Updates the node's `volumesAttached`. Kubernetes' kubelet mounts a volume only after it is listed there. */
 async function reportAttached(client: KubeClient, node: Node, uniqueNames: readonly string[]): Promise<void> {
   const names = uniqueNames.filter((name) => name !== '').sort();
@@ -180,6 +199,7 @@ export function attachDetachController(context: ControllerContext): Controller {
   const recordEvents = attachEvents(context.recorder('attachdetach-controller'));
   let knownNodes = new Map<string, Node>();
   let deadlinesMs = new Map<string, number>();
+  const unseen = new Set<string>();
   const controller = keyReconciler(context, {
     name: 'attachdetach',
     watches,
@@ -219,12 +239,13 @@ export function attachDetachController(context: ControllerContext): Controller {
       const missing = [...wanted.values()].filter(
         (each) => !attachments.get(keyOf(each)) && isManaged(hosts.get(each.spec.nodeName)),
       );
-      // list from the API server, because the cache may lack an attachment that the last reconcile created
-      const existing = missing.length > 0 ? (await resource.list()).items : [];
+      const existing = await withUnseen(resource, attachments, unseen);
       const holders = holdersOf(missing, existing, volumeNamed, uniqueNameOf);
       recordEvents({ wanted, holders, attachmentNamed: (name) => attachments.get(name) });
-      for (const { metadata, spec } of missing.filter((each) => !holders.has(keyOf(each))))
+      for (const { metadata, spec } of missing.filter((each) => !holders.has(keyOf(each)))) {
+        unseen.add(metadata?.name ?? '');
         await resource.create({ metadata, spec }).catch(note);
+      }
       if (errors.length > 0) throw errors[0];
     },
   });
