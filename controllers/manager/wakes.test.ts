@@ -9,6 +9,7 @@ import {
   jobs,
   nodes,
   persistentVolumeClaims,
+  persistentVolumes,
   podDisruptionBudgets,
   podGroups,
   pods,
@@ -89,11 +90,18 @@ void t.test('only the controllers that need an event are woken', async (t) => {
   );
 });
 
-void t.test('a new claim wakes the SELinux warning controller only if it names a volume', async (t) => {
-  const wakes = async (spec: object): Promise<boolean> =>
-    (await wokenBy(persistentVolumeClaims, object('data', { spec }))).includes('selinux_warning');
-  t.equal(await wakes({ volumeName: 'disk' }), true);
-  t.equal(await wakes({}), false);
+void t.test('a claim that gets a volume wakes the SELinux warning controller only for its own pods', async (t) => {
+  const users = ['a', 'b', 'c'].map((claimName): (typeof cluster)[number] => [
+    pods,
+    object(claimName, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] } }),
+  ]);
+  const wakes = async (ref: ResourceRef, spec: object): Promise<number> => {
+    const queues = await enqueued(users, (informers) => informers.set(ref, object('b', { spec })));
+    return queues.filter((queue) => queue === 'selinux_warning').length;
+  };
+  t.equal(await wakes(persistentVolumeClaims, { volumeName: 'disk' }), 1);
+  t.equal(await wakes(persistentVolumeClaims, {}), 0);
+  t.equal(await wakes(persistentVolumes, { claimRef: { namespace: 'default', name: 'b' } }), 1);
 });
 
 void t.test('a deleted pod wakes only its own terminating claim and group', async (t) => {

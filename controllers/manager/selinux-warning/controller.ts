@@ -1,12 +1,19 @@
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';
-import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
+import type {
+  ObjectReference,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  Volume,
+} from '../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../api/types/storage-v1.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { csiDrivers, persistentVolumeClaims, persistentVolumes, pods } from '../../../client/resources.ts';
 import { keyOf, type Lister } from '../../../client/types.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
+import { claimIndex, claimKeysOf } from '../storage-protection/unused-claims.ts';
 import { changed, watch } from '../watch.ts';
 import { conflictsOf, labelledVolume, labelsOf, useOf, type VolumeUse } from './plan.ts';
 
@@ -15,9 +22,11 @@ import { conflictsOf, labelledVolume, labelsOf, useOf, type VolumeUse } from './
  * label.
  */
 export function seLinuxWarningController(context: ControllerContext): Controller {
-  const podLister = context.informers.informer(pods).lister;
+  const users = context.informers.informer(pods);
+  users.addIndex(claimIndex, claimKeysOf);
   const uses = new VolumeUses(context);
-  const podsIn = (namespace?: string): string[] => podLister.list(namespace).map(keyOf);
+  const usersOf = (claim: ObjectReference = {}): string[] =>
+    users.lister.byIndex(claimIndex, `${claim.namespace}/${claim.name}`).map(keyOf);
   return reconciler(context, {
     name: 'selinux_warning',
     workers: 1,
@@ -27,13 +36,13 @@ export function seLinuxWarningController(context: ControllerContext): Controller
       watch(persistentVolumeClaims, {
         on: ['added', 'updated'],
         when: ({ spec }, before) => spec?.volumeName !== before?.spec?.volumeName,
-        wakes: ({ metadata }) => podsIn(metadata?.namespace),
+        wakes: ({ metadata }) => usersOf(metadata),
       }),
-      watch(persistentVolumes, {
-        on: ['added'],
-        wakes: ({ spec }) => (spec?.claimRef ? podsIn(spec.claimRef.namespace) : undefined),
+      watch(persistentVolumes, { on: ['added'], wakes: ({ spec }) => usersOf(spec?.claimRef) }),
+      watch(csiDrivers, {
+        when: changed(({ spec }) => spec.seLinuxMount),
+        wakes: () => users.lister.list().map(keyOf),
       }),
-      watch(csiDrivers, { when: changed(({ spec }) => spec.seLinuxMount), wakes: () => podsIn() }),
     ],
     reconcile: async (pod) => uses.update(pod),
     forget: (key) => uses.forget(key),

@@ -12,7 +12,7 @@ import { reconciler } from '../reconciler.ts';
 import { changed, watch } from '../watch.ts';
 
 const type = 'Unused';
-const claimIndex = 'persistentVolumeClaim';
+export const claimIndex = 'persistentVolumeClaim';
 
 /** Returns the keys of the claims that a pod references, even if the pod is not scheduled yet. */
 export const claimKeysOf = (pod: Pod): string[] =>
