@@ -1,3 +1,5 @@
+import { messageOf } from './message-of.ts';
+
 /**
  * A user's mistake, or another expected failure that needs no stack trace. The command prints the message and exits
  * with `exitCode`.
@@ -11,4 +13,9 @@ export class UserError extends Error {
   }
 }
 
-export { messageOf } from './message-of.ts';
+/** Rethrows any error as a UserError, for work whose errors are clear without a stack trace. */
+export function throwUserError(error: unknown): never {
+  throw error instanceof UserError ? error : new UserError(messageOf(error), 1, { cause: error });
+}
+
+export { messageOf };

@@ -6,12 +6,14 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
-import { type BackupStatus, BackupFile } from '../../store/etcd/backup/backup-file.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import type { BackupStatus } from '../../store/etcd/backup/backup-file.ts';
+import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readableErrorText } from '../../cluster/process.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
+import { withBackup } from './with-backup.ts';
 
 const defaultKeep = 24;
 
@@ -62,16 +64,6 @@ function claimName(directory: string): { name: string; part: string } {
   }
 }
 
-/** Reads the whole file, as a restore does. Throws if it is damaged. */
-async function verified(file: string): Promise<BackupStatus> {
-  const backup = await BackupFile.open(file);
-  try {
-    return backup.status();
-  } finally {
-    backup.close();
-  }
-}
-
 /** Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. */
 function prune(directory: string, saved: string, keep: number | undefined): Pick<Backup, 'removed' | 'ahead'> {
   const names = readdirSync(directory)
@@ -97,19 +89,16 @@ const byTime = (a: string, b: string): number =>
 export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
   const { directory, keep, signal } = options;
   const address = options.address.latest?.() ?? options.address;
-  let claimed: ReturnType<typeof claimName>;
-  try {
+  const { name, part } = withErrorPrefix(`--to ${directory}`, () => {
     makeFolderSync(directory, 0o700);
-    removeDeadParts(directory, (name) => namePattern.test(name));
-    claimed = claimName(directory);
-  } catch (error) {
-    throw new UserError(`--to ${directory}: ${messageOf(error)}`, 1, { cause: error });
-  }
-  const { name, part } = claimed;
+    removeDeadParts(directory, (each) => namePattern.test(each));
+    return claimName(directory);
+  });
   const file = join(directory, name);
   let status: BackupStatus | undefined;
   const check = async (whole: string): Promise<void> => {
-    status = await verified(whole);
+    // reads the whole file, as a restore does, and throws if it is damaged
+    status = await withBackup(whole, (backup) => backup.status());
   };
   await saveSnapshot({ address, file, part, upToDate: true, check, signal });
   if (status === undefined) throw new Error(`${file} was not verified`);

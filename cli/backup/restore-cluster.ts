@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { print } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
-import { UserError } from '../../base/user-error.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import {
@@ -31,7 +31,7 @@ import {
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
-import { reportEtcdLog, withUserErrors } from './snapshot-actions.ts';
+import { reportEtcdLog } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {
   readonly file?: string;
@@ -119,8 +119,8 @@ async function makeAll(layout: Layout, backup: string, options: RestoreClusterOp
     for (const { name } of layout.replicas) rmSync(restoredDirOf(layout, name), { recursive: true, force: true });
   };
   removeNew();
-  return withUserErrors(() => makeStores(layout, backup, options)).catch((error: unknown) => {
+  return makeStores(layout, backup, options).catch((error: unknown) => {
     removeNew();
-    throw error instanceof UserError ? new UserError(`${unchanged}: ${error.message}`, 1, { cause: error }) : error;
+    throw new UserError(`${unchanged}: ${messageOf(error)}`, 1, { cause: error });
   });
 }

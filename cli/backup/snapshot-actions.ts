@@ -4,15 +4,15 @@ import { print } from '../../base/print.ts';
 import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { logFolderOf } from '../../store/etcd/backup/real-etcd-log.ts';
-import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import { parseInitialCluster } from '../etcd/member-settings.ts';
 import { checkBackupFile } from '../../cluster/files.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { statusText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
+import { withBackup } from './with-backup.ts';
 
 export interface RestoreFlags {
   readonly name: string;
@@ -48,29 +48,13 @@ export function reportEtcdLog(file: string, recovered: number): void {
   }
 }
 
-/** Wraps backup errors in a UserError. Their messages are clear without a stack trace. */
-export async function withUserErrors<T>(action: () => Promise<T>): Promise<T> {
-  try {
-    return await action();
-  } catch (error) {
-    if (error instanceof UserError) throw error;
-    throw new UserError(messageOf(error), 1, { cause: error });
-  }
-}
-
 export async function status(file: string, format: string): Promise<void> {
   checkBackupFile(file, '');
-  await withUserErrors(async () => {
-    // a copied database file has no hash, but its status can still be read
-    const backup = await BackupFile.open(file, { needsHash: false });
-    try {
-      const text = statusText(backup.status(), format);
-      if (text === undefined) throw new UserError(`--write-out must be simple, table or json, not "${format}"`);
-      print(text);
-    } finally {
-      backup.close();
-    }
-  });
+  // a copied database file has no hash, but its status can still be read
+  const found = await withBackup(file, (backup) => backup.status(), { needsHash: false }).catch(throwUserError);
+  const text = statusText(found, format);
+  if (text === undefined) throw new UserError(`--write-out must be simple, table or json, not "${format}"`);
+  print(text);
 }
 
 export async function restore(file: string, flags: RestoreFlags): Promise<void> {
@@ -85,7 +69,7 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
   const initialAdvertisePeerUrls = flags.initialAdvertisePeerUrls.split(',');
   const alone = initialAdvertisePeerUrls.map((url) => `${name}=${url}`).join();
   const initialCluster = parseInitialCluster(flags.initialCluster ?? alone);
-  await withUserErrors(async () => {
+  const restoreMember = async (): Promise<void> => {
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
     const { memberId, clusterId, revision, records, leases, fromLog } = restored;
@@ -94,5 +78,6 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
     );
     reportEtcdLog(file, fromLog);
     print(`member ${memberId} of the new cluster ${clusterId}`);
-  });
+  };
+  await restoreMember().catch(throwUserError);
 }

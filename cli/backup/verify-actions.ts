@@ -4,14 +4,13 @@ import { print } from '../../base/print.ts';
 import { kindOfDirectory, verifyDirectory, type VerifyReport } from '../../store/etcd/verify/verify-directory.ts';
 import { faultText, type Fault } from '../../store/etcd/verify/fault.ts';
 import type { StoreState } from '../../store/etcd/state-machine/store-state.ts';
-import { UserError } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
 import { everStarted, lostReplicas, fenceRefusal, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { withUserErrors } from './snapshot-actions.ts';
 import { foreignData } from './foreign-data.ts';
 
 interface Target {
@@ -117,7 +116,7 @@ export async function verify(directory: string): Promise<void> {
       const why = suggestFolder(place.directory) ?? `no ${expectedPaths}`;
       throw new UserError(`${place.directory} contains neither a cluster nor the data of a member (${why})`);
     }
-    const report = await withUserErrors(() => verifyDirectory(place.directory, kind));
+    const report = await verifyDirectory(place.directory, kind).catch(throwUserError);
     const found = [...report.faults, ...refusalFault(place, report)];
     show(place.name, { ...report, faults: found });
     faults += found.length;

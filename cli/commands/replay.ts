@@ -7,7 +7,8 @@ import { rfc3339 } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
+import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
+import { withBackup } from '../backup/with-backup.ts';
 import { changesIn, historyText, revisionAt } from '../recording/history.ts';
 import { unpackRecording, type RecordingMetadata } from '../recording/recording-file.ts';
 import { startReplayed } from '../recording/replayed-cluster.ts';
@@ -18,15 +19,6 @@ export interface ReplayOptions {
   /** the object whose history to print; true if `--history` has no value */
   readonly history?: string | true;
   readonly port?: number;
-}
-
-async function withStore<T>(folder: string, read: (store: BackupFile) => T): Promise<T> {
-  const store = await BackupFile.open(join(folder, 'store.db'));
-  try {
-    return read(store);
-  } finally {
-    store.close();
-  }
 }
 
 function printHistory(store: BackupFile, target: string | undefined, marksFile: string): void {
@@ -47,7 +39,7 @@ async function revisionOf(folder: string, at: string | undefined): Promise<numbe
   if (at === undefined) return undefined;
   const onLate = (lastMs: number): void =>
     void process.stderr.write(`kuorum: --at ${at} is after the last change, at ${rfc3339(lastMs)} (UTC)\n`);
-  const revision = await withStore(folder, (store) => revisionAt(changesIn(store), at, onLate));
+  const revision = await withBackup(join(folder, 'store.db'), (store) => revisionAt(changesIn(store), at, onLate));
   if (revision !== undefined) return revision;
   throw new UserError(
     `--at ${at} is not a time or revision in this recording. Write a time with seconds, as in 14:05:09; \`--history\` lists them`,
@@ -77,7 +69,7 @@ export async function replay(file: string, command: readonly string[], options: 
   if (history !== undefined) {
     if (at !== undefined || port !== undefined || command.length > 0)
       process.stderr.write('kuorum: --history opens no cluster, so --at, --port and a command have no effect\n');
-    await withStore(folder, (store) =>
+    await withBackup(join(folder, 'store.db'), (store) =>
       printHistory(store, history === true ? undefined : history, join(folder, 'logs', 'marks.log')),
     );
     return;

@@ -5,7 +5,7 @@ import { startApiServer } from '../../apiserver/server.ts';
 import type { ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
 import { servingTlsFrom } from '../apiserver/serving-settings.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { logFormatOf } from '../log-format.ts';
 import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
@@ -38,10 +38,7 @@ export async function runApiserver(settings: ApiserverSettings, own?: OwnClient)
     const { name = 'tokens', text = '' } = options.tokenFile ?? {};
     options.tokenFile = { name, text: `${text}\n${own.tokenLine}\n` };
   }
-  const server = await startApiServer(options).catch((error: unknown) => {
-    if (error instanceof UserError) throw error;
-    throw new UserError(messageOf(error), 1, { cause: error });
-  });
+  const server = await startApiServer(options).catch(throwUserError);
   log.info({ port: server.port }, 'serving');
   const parts: Part[] = [{ name: 'API server', stop: () => server.stop() }];
   if (own !== undefined) parts.push(own.start(options.bindAddress, server.port, log));

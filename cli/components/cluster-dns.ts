@@ -10,7 +10,7 @@ import { parseTarget, targetText, type Target } from '../../base/net/connect-tar
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../node/dns/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
@@ -100,9 +100,7 @@ export async function runDns(values: FlagValues): Promise<void> {
   const metrics = new DnsMetrics();
   const outside = (query: Buffer): Promise<Buffer> => askNameservers(query, upstream());
   const answer = clusterDns({ domain, source, ready: () => source.ready(), outside });
-  const server = await startDnsServer(addresses, metrics.counted(answer)).catch((error: unknown) => {
-    throw new UserError(messageOf(error), 1, { cause: error });
-  });
+  const server = await startDnsServer(addresses, metrics.counted(answer)).catch(throwUserError);
   const status = { isReady: () => source.isSynced, metrics };
   const parts: Part[] = [
     { name: 'client', stop: () => client.close() },

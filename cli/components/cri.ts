@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import { startOciRuntime } from '../../node/runtime/server.ts';
 import { DataDirLockedError, lockDataDir } from '../../raft/runtime/disk/data-dir-lock.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { outside, placesOfUser, runCriAsUser } from './cri-as-user.ts';
@@ -58,7 +58,7 @@ export async function runCri(values: FlagValues): Promise<void> {
   };
   const server = await start().catch(async (error: unknown) => {
     await lock.release();
-    throw new UserError(messageOf(error), 1, { cause: error });
+    return throwUserError(error);
   });
   const { runtime: oci } = server.runtime.commands;
   log.info({ endpoint, oci: `${oci.name} ${oci.version}` }, 'serving CRI');

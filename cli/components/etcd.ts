@@ -3,7 +3,7 @@ import { createLog, type Log } from '../../base/log.ts';
 import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { type EtcdMemberOptions, startEtcdMember } from '../../store/etcd/member/member.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, messageOf, throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { memberSettings } from '../etcd/member-settings.ts';
 import type { Settings } from '../etcd/read-settings.ts';
@@ -61,9 +61,7 @@ export async function runEtcd(settings: Settings): Promise<void> {
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const options = await optionsFrom(settings, log);
   const platform = await memberPlatformWithFaults(() => options.dataDir, log);
-  const member = await startEtcdMember(options, platform).catch((error: unknown) => {
-    throw new UserError(messageOf(error), 1, { cause: error });
-  });
+  const member = await startEtcdMember(options, platform).catch(throwUserError);
   const { failed, ready } = member;
   await runUntilSignal([{ name: 'store member', stop: () => member.stop(), failed, ready }], log);
 }

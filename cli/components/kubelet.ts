@@ -6,7 +6,7 @@ import type { KubeClient } from '../../client/types.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { startKubelet, type KubeletOptions } from '../../node/kubelet/kubelet.ts';
 import type { KubeletServerSettings } from '../../node/kubelet/server/kubelet-request.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { kubeletClient, servingCertificate } from './kubelet-identity.ts';
 import { kubeletSettings } from './kubelet-settings.ts';
@@ -99,8 +99,6 @@ export async function runKubelet(values: FlagValues): Promise<void> {
     statusUpdateMs: settings.nodeStatusUpdateFrequency,
     settings,
     log,
-  }).catch((error: unknown) => {
-    throw new UserError(messageOf(error), 1, { cause: error });
-  });
+  }).catch(throwUserError);
   await runUntilSignal([...parts, ...serverParts, { name: 'kubelet', stop: () => kubelet.stop() }], log);
 }

@@ -1,5 +1,5 @@
 import { cidrFamily, parseCidr } from '../../api/meta/ip.ts';
-import { messageOf, UserError } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { NodeRanges } from '../../controllers/manager/controller-context.ts';
 import { checkDivision } from '../../controllers/manager/node-ipam/range-pool.ts';
 import type { FlagValues } from '../flags/flags.ts';
@@ -41,7 +41,7 @@ export function rangeSource(values: FlagValues): RangeSource {
   try {
     for (const [i, cidr] of clusterCidrs.entries()) checkDivision(cidr, ranges.maskSizes[i] ?? 0);
   } catch (error) {
-    throw new UserError(messageOf(error), 1, { cause: error });
+    throwUserError(error);
   }
   return { ranges };
 }

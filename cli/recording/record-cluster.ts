@@ -5,9 +5,9 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { version } from '../../base/version.ts';
 import { adminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { saveSnapshot } from '../backup/save-snapshot.ts';
 import { storeAddress } from '../backup/store-connection.ts';
+import { withBackup } from '../backup/with-backup.ts';
 import { lastPart, podLogs } from './pod-logs.ts';
 import { writeRecording, type RecordingMetadata, type RecordedFile } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
@@ -47,12 +47,7 @@ async function saveStore(layout: Layout, folder: string): Promise<string> {
   const options = { address: storeAddress({}, layout.dataDir), file: whole, signal: new AbortController().signal };
   // a replica that is cut off lacks the newest writes, so use such a replica only if the store has no leader
   await saveSnapshot({ ...options, upToDate: true }).catch(() => saveSnapshot(options));
-  const backup = await BackupFile.open(whole);
-  try {
-    await writeTrimmed(backup, trimmed, { historyBytesMax });
-  } finally {
-    backup.close();
-  }
+  await withBackup(whole, (backup) => writeTrimmed(backup, trimmed, { historyBytesMax }));
   return trimmed;
 }
 

@@ -16,9 +16,9 @@ import {
 } from '../../cluster/cluster.ts';
 import { parseClusterConfig, saveState, type Layout } from '../../cluster/files.ts';
 import { runWholeCluster } from '../../cluster/host.ts';
-import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
+import { withBackup } from '../backup/with-backup.ts';
 import { serveRecordedNodes } from './recorded-nodes.ts';
 import type { RecordingMetadata } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
@@ -41,16 +41,13 @@ async function withoutConversion(client: KubeClient): Promise<void> {
 async function restoreStore(layout: Layout, recorded: string, revisionMax?: number): Promise<void> {
   const [replica] = layout.replicas;
   const file = join(layout.dataDir, 'moment.db');
-  const backup = await BackupFile.open(recorded);
-  try {
+  await withBackup(recorded, (backup) => {
     const first = Math.max(1, backup.compactRevision());
     if (revisionMax !== undefined && revisionMax < first) {
       throw new UserError(`the recording begins at revision ${first}`);
     }
-    await writeTrimmed(backup, file, { forgetLeases: true, ...(revisionMax !== undefined && { revisionMax }) });
-  } finally {
-    backup.close();
-  }
+    return writeTrimmed(backup, file, { forgetLeases: true, revisionMax });
+  });
   await restoreBackup({ file, dataDir: replica!.dir, bootstrap: bootstrapOf(storeFlagsOf(layout, replica!)) });
 }
 

@@ -10,7 +10,7 @@ import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { kubeletFolderVariable } from '../../node/runtime/on-machine.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import { linkedMtu, vxlanMtu } from '../state/config/machine-table.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
 import { everyPlace, routerName, type Layout, type NodePlace } from '../state/layout/layout.ts';
@@ -162,9 +162,7 @@ export async function startComponent(layout: Layout, component: string): Promise
       visible: staticPodFolder(node),
       mtu: layout.config.network.vxlan ? vxlanMtu : layout.config.machines && linkedMtu,
     })
-    .catch((error: unknown) => {
-      throw new UserError(messageOf(error), 1, { cause: error });
-    });
+    .catch(throwUserError);
   await ensureRouter(layout);
   const { words, environment } = programOf(layout, component);
   const inNode = {

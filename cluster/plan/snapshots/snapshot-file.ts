@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { UserError, messageOf } from '../../../base/user-error.ts';
+import { throwUserError } from '../../../base/user-error.ts';
 import { restoreBackup } from '../../../store/etcd/backup/restore.ts';
 import { writeBackup } from '../../../store/etcd/backup/write-backup.ts';
 import { bootstrapOf } from '../../../store/etcd/options/member-options.ts';
@@ -34,9 +34,7 @@ export async function beginWithSnapshotFile(config: ClusterConfig, file: string)
   const layout = layoutOf(config);
   for (const replica of layout.replicas) {
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
-    await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt }).catch((error: unknown) => {
-      throw new UserError(messageOf(error), 1, { cause: error });
-    });
+    await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt }).catch(throwUserError);
   }
   saveState(config);
   noteRestored(layout);
