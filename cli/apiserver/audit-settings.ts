@@ -7,14 +7,15 @@ import { allOf, TruncatingSink } from '../../apiserver/audit/truncating-sink.ts'
 import type { Egress } from '../../apiserver/egress/egress.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { WebhookClient } from '../../apiserver/egress/webhook-client.ts';
+import { dayMs } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { mebibyte } from '../../base/files/read-text.ts';
 import type { Log } from '../../base/log.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
 
-const megabyte = 1024 * 1024;
-const dayMs = 24 * 3_600_000;
 /** The default of lumberjack, the library with which kube-apiserver writes its audit log. */
 const fileMegabytesDefault = 100;
 const webhookTimeoutMs = 30_000;
@@ -46,20 +47,17 @@ function truncating(values: FlagValues, prefix: string, sink: AuditSink): AuditS
 }
 
 function fileSink(values: FlagValues, path: string, log: Log): AuditSink {
-  let file: FileSink;
-  try {
+  const file = withErrorPrefix('--audit-log-path', () => {
     makeFolderSync(dirname(path), 0o700);
-    file = new FileSink({
+    return new FileSink({
       path,
-      bytesMax: (values.number('audit-log-maxsize') || fileMegabytesDefault) * megabyte,
+      bytesMax: (values.number('audit-log-maxsize') || fileMegabytesDefault) * mebibyte,
       backupsMax: values.number('audit-log-maxbackup'),
       ageMsMax: values.number('audit-log-maxage') * dayMs,
       compress: values.boolean('audit-log-compress'),
       log,
     });
-  } catch (error) {
-    throw new UserError(`--audit-log-path: ${messageOf(error)}`);
-  }
+  });
   if (values.text('audit-log-mode') !== 'batch') return truncating(values, 'audit-log', file);
   return truncating(values, 'audit-log', inBatches(file, batchesFrom(values, 'audit-log'), log));
 }

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { NamedCertificate, Renewed, ServingTls } from '../../apiserver/transport/serving-tls.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ciphersOf } from '../etcd/cipher-suites.ts';
@@ -48,11 +49,7 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
 
 function readPair(flag: string, { cert, key }: Pair): Pair {
   const texts = { cert: readPem(flag, cert), key: readPem(flag, key) };
-  try {
-    checkPair(texts.cert, texts.key);
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
+  withErrorPrefix(`--${flag}`, () => checkPair(texts.cert, texts.key));
   return texts;
 }
 

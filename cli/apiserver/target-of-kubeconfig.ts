@@ -5,11 +5,10 @@ import { checkCertificates } from '../../base/crypto/check-certificates.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
 
 /** Returns the server URL and credentials in a kubeconfig. On failure, throws a UserError that names the flag. */
 export function targetOfKubeconfig(flag: string, path: string): WebhookTarget {
-  try {
+  return withErrorPrefix(`--${flag}`, () => {
     const config = loadKubeconfig(path);
     const { servers, ca, cert, key, tlsServerName, insecureSkipTlsVerify, proxyUrl } = config;
     if (proxyUrl !== undefined)
@@ -24,7 +23,5 @@ export function targetOfKubeconfig(flag: string, path: string): WebhookTarget {
       ...(tlsServerName !== undefined && { serverName: tlsServerName }),
       ...(insecureSkipTlsVerify !== undefined && { insecure: insecureSkipTlsVerify }),
     };
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
+  });
 }

@@ -8,6 +8,7 @@ import { print } from '../../base/print.ts';
 import { programPaths } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { htmlReport } from '../../bench/report/html-report.ts';
 import { textReport } from '../../bench/report/text-report.ts';
 import { runBench, versionOf, type BenchOptions } from '../../bench/run/run-bench.ts';
@@ -118,14 +119,12 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
 
 /** Creates the report folder and removes an old report. Call it first, so that a bad path fails early. */
 function reportFolder(path: string): string {
-  try {
+  return withErrorPrefix('--report', () => {
     makeFolderSync(path);
     accessSync(path, constants.W_OK);
     for (const name of ['report.html', 'report.json']) removeOldResult(join(path, name));
     return resolve(path);
-  } catch (error) {
-    throw new UserError(`--report: ${messageOf(error)}`);
-  }
+  });
 }
 
 export async function bench(flags: BenchFlags): Promise<void> {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { SchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { SchedulerOptions } from '../../controllers/scheduler/scheduler.ts';
@@ -12,11 +13,7 @@ export interface SchedulerSettings extends Omit<SchedulerOptions, 'client'> {
 }
 
 function configurationIn(path: string): SchedulerConfiguration {
-  try {
-    return readSchedulerConfiguration(yamlText(readFileSync(path)));
-  } catch (error) {
-    throw new UserError(`--config ${path}: ${messageOf(error)}`, 1, { cause: error });
-  }
+  return withErrorPrefix(`--config ${path}`, () => readSchedulerConfiguration(yamlText(readFileSync(path))));
 }
 
 /** Merges the --config file with the flags. The flags' defaults apply only without --config. */

@@ -2,15 +2,13 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkCertificates } from '../../base/crypto/check-certificates.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 
 /** Reads a PEM file. Throws a UserError that names the flag. */
 export function readPem(flag: string, path: string): string {
-  try {
-    return yamlText(readFileSync(path)); // also accepts UTF-16, a byte order mark and CRLF
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
+  // `yamlText` also accepts UTF-16, a byte order mark and CRLF
+  return withErrorPrefix(`--${flag}`, () => yamlText(readFileSync(path)));
 }
 
 const parsers = { certificate: checkCertificates, 'private key': createPrivateKey, 'public key': createPublicKey };

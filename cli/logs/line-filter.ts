@@ -1,5 +1,6 @@
 import { ownDurationMs } from '../../base/time/go-duration.ts';
-import { messageOf, UserError } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 
 export interface LineFilter {
   readonly include?: readonly string[];
@@ -8,11 +9,7 @@ export interface LineFilter {
 }
 
 export function pattern(text: string, flag: string): RegExp {
-  try {
-    return new RegExp(text, 'u');
-  } catch (error) {
-    throw new UserError(`${flag} is not a regular expression: ${messageOf(error)}`);
-  }
+  return withErrorPrefix(`${flag} is not a regular expression`, () => new RegExp(text, 'u'));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { ServiceRanges } from '../../../apiserver/registry/service-addresses/service-ranges.ts';
 import { familyItems } from '../../../base/net/ip-block.ts';
-import { messageOf, UserError } from '../../../base/user-error.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
 import { PodAddresses } from '../../../node/cri/pod-addresses.ts';
 import { blocksOf, familiesOf, nodeBits, nodeProcessesMax, type NetworkRanges } from './network-ranges.ts';
 
@@ -36,11 +37,7 @@ function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void 
 
 /** Runs a component's own check of a range, so that `up` saves no range that the component refuses. */
 export function checkAsComponent(key: keyof NetworkRanges, check: () => unknown): void {
-  try {
-    check();
-  } catch (error) {
-    throw new UserError(`network.${key}: ${messageOf(error)}`, 1, { cause: error });
-  }
+  withErrorPrefix(`network.${key}`, check);
 }
 
 /** If a range is too small to divide, the only node gets it unchanged. So it must start at its network address. */

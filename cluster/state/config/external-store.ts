@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { ClientPem } from '../../../base/crypto/client-pem.ts';
-import { UserError, messageOf } from '../../../base/user-error.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
 type WithStore = Pick<ClusterConfig, 'store'>;
@@ -19,12 +20,8 @@ export function requireOwnStore(config: WithStore, what: string, instead = "Use 
 export function externalTls({ store }: WithStore): ClientPem {
   const read = (key: 'caFile' | 'certFile' | 'keyFile'): string | undefined => {
     if (store[key] === '') return undefined;
-    try {
-      const text = readFileSync(store[key], 'utf8');
-      if (text.includes('-----BEGIN ')) return text;
-    } catch (error) {
-      throw new UserError(`store.${key}: ${messageOf(error)}`);
-    }
+    const text = withErrorPrefix(`store.${key}`, () => readFileSync(store[key], 'utf8'));
+    if (text.includes('-----BEGIN ')) return text;
     throw new UserError(`store.${key}: ${store[key]} is not a PEM file`);
   };
   return { ca: read('caFile'), cert: read('certFile'), key: read('keyFile') };
