@@ -1,4 +1,4 @@
-import { checkPair } from '../../base/crypto/key-pair.ts';
+import { checkPair, type KeyPair } from '../../base/crypto/key-pair.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -12,21 +12,12 @@ import { ciphersOf } from '../etcd/cipher-suites.ts';
 import { selfSigned } from '../etcd/self-signed.ts';
 import { requestHeaderFrom } from './authentication-settings.ts';
 
-interface Pair {
-  readonly cert: string;
-  readonly key: string;
-}
-
 /** The lifetime of a self-signed certificate, as in kube-apiserver. */
 const selfSignedYears = 1;
 
-async function pathsFrom(values: FlagValues): Promise<Pair> {
-  const cert = values.optional('tls-cert-file');
-  const key = values.optional('tls-private-key-file');
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  if (cert !== undefined || key !== undefined) {
-    throw new UserError('--tls-cert-file and --tls-private-key-file must be set together');
-  }
+async function pathsFrom(values: FlagValues): Promise<KeyPair> {
+  const given = values.pair('tls-cert-file', 'tls-private-key-file');
+  if (given !== undefined) return given;
   const dir = values.text('cert-dir');
   // the paths that earlier versions of Kuorum used
   const earlier = { cert: join(dir, 'apiserver', 'cert.pem'), key: join(dir, 'apiserver', 'key.pem') };
@@ -47,13 +38,13 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
   }
 }
 
-function readPair(flag: string, { cert, key }: Pair): Pair {
+function readPair(flag: string, { cert, key }: KeyPair): KeyPair {
   const texts = { cert: readPem(flag, cert), key: readPem(flag, key) };
   withErrorPrefix(`--${flag}`, () => checkPair(texts.cert, texts.key));
   return texts;
 }
 
-interface SniFiles extends Pair {
+interface SniFiles extends KeyPair {
   readonly names: readonly string[] | undefined;
 }
 

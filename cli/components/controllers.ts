@@ -34,11 +34,13 @@ function pemOf(values: FlagValues, flag: string): string | undefined {
 }
 
 function signingPair(values: FlagValues): { cert: string; key: string } | undefined {
-  const cert = pemOf(values, 'cluster-signing-cert-file');
-  const key = pemOf(values, 'cluster-signing-key-file');
-  if (cert === undefined && key === undefined) return undefined;
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  throw new UserError('--cluster-signing-cert-file and --cluster-signing-key-file must be used together');
+  const paths = values.pair('cluster-signing-cert-file', 'cluster-signing-key-file');
+  return (
+    paths && {
+      cert: readPem('cluster-signing-cert-file', paths.cert),
+      key: readPem('cluster-signing-key-file', paths.key),
+    }
+  );
 }
 
 /** Makes V8 collect garbage earlier, which cuts the process's memory use by a quarter. */

@@ -41,16 +41,6 @@ function allowedFrom(values: FlagValues, prefix: Port['prefix']): TlsAllowed {
   return { commonNames, hostnames };
 }
 
-/** Reads two flags that must be set together. */
-function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: string; key: string } | undefined {
-  const cert = values.optional(certFlag);
-  const key = values.optional(keyFlag);
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  if (cert !== undefined || key !== undefined)
-    throw new UserError(`--${certFlag} and --${keyFlag} must be set together`);
-  return undefined;
-}
-
 const usesTls = (url: string): boolean => /^(https|unixs):/.test(url);
 
 const hostsOf = (urls: readonly string[]): string[] =>
@@ -58,13 +48,13 @@ const hostsOf = (urls: readonly string[]): string[] =>
 
 async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { isSelfSigned: boolean }) | undefined> {
   const { prefix, urls, dataDir } = port;
-  const named = pair(values, `${prefix}cert-file`, `${prefix}key-file`);
+  const named = values.pair(`${prefix}cert-file`, `${prefix}key-file`);
   const auto = values.boolean(`${prefix}auto-tls`);
   const needs = urls.find(usesTls);
   const common = {
     ca: values.optional(`${prefix}trusted-ca-file`),
     crl: values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
-    client: prefix === '' ? undefined : pair(values, 'peer-client-cert-file', 'peer-client-key-file'),
+    client: prefix === '' ? undefined : values.pair('peer-client-cert-file', 'peer-client-key-file'),
   };
   if (named !== undefined) return { ...named, ...common, isSelfSigned: false };
   if (needs === undefined) return undefined;

@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
+import type { KeyPair } from '../../base/crypto/key-pair.ts';
 import { goBoolean, goInteger } from '../../base/text/go-flag-values.ts';
 
 /** One flag of a component. It has the same name and meaning as in Kubernetes or etcd. */
@@ -56,6 +57,15 @@ export class FlagValues {
     const value = this.#valueOf(name);
     return value === undefined || value === '' ? undefined : String(value);
   }
+  /** Returns the paths of a certificate and its key, or undefined if neither flag is set. Throws if only one is set. */
+  pair(certFlag: string, keyFlag: string): KeyPair | undefined {
+    const cert = this.optional(certFlag);
+    const key = this.optional(keyFlag);
+    if (cert !== undefined && key !== undefined) return { cert, key };
+    if (cert === undefined && key === undefined) return undefined;
+    throw new UserError(`--${certFlag} and --${keyFlag} must be set together`);
+  }
+
   number(name: string): number {
     return Number(this.#valueOf(name) ?? 0);
   }
