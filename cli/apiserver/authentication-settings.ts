@@ -11,7 +11,7 @@ import type { JwtSettings } from '../../apiserver/authentication/jwt-authenticat
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { type FlagValues, invalidArgument } from '../flags/flags.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
@@ -33,8 +33,7 @@ function requiredClaims(pairs: readonly string[]): Map<string, string> {
   return new Map(
     pairs.map((pair) => {
       const at = pair.indexOf('=');
-      if (at < 1)
-        throw new UserError(`invalid argument "${pair}" for "--oidc-required-claim" flag: expected key=value`);
+      if (at < 1) throw invalidArgument('oidc-required-claim', pair, 'expected key=value');
       return [pair.slice(0, at), pair.slice(at + 1)];
     }),
   );

@@ -1,5 +1,6 @@
 import { isFeature, type Feature } from '../../api/schema/features.ts';
-import { UserError } from '../../base/user-error.ts';
+import { lookupTable } from '../../base/lookup-table.ts';
+import { invalidArgument } from '../flags/flags.ts';
 import type { Notice } from '../flags/foreign-flag.ts';
 
 // The feature gates of kube-apiserver 1.37, grouped by their upstream defaults.
@@ -101,7 +102,7 @@ add(usuallyOff, { fallback: false, locked: false });
 /** Names that switch all alpha or all beta gates at once. They have no effect in Kuorum. */
 const groups: ReadonlySet<string> = new Set(['AllAlpha', 'AllBeta']);
 
-const isOn: Readonly<Record<string, boolean>> = { true: true, false: false, t: true, f: false, '1': true, '0': false };
+const isOn = lookupTable({ true: true, false: false, t: true, f: false, '1': true, '0': false });
 
 export interface FeatureGates {
   /** the gates that take effect in Kuorum */
@@ -119,19 +120,19 @@ export function readFeatureGates(texts: readonly string[]): FeatureGates {
   const chosen = new Map<Feature, boolean>();
   for (const part of texts) {
     const [name = '', value = ''] = part.split('=').map((each) => each.trim());
-    if (!part.includes('='))
-      throw new UserError(`invalid argument "${part}" for "--feature-gates" flag: missing bool value for ${name}`);
-    const isWanted = Object.hasOwn(isOn, value.toLowerCase()) ? isOn[value.toLowerCase()] : undefined;
+    if (!part.includes('=')) throw invalidArgument('feature-gates', part, `missing bool value for ${name}`);
+    const isWanted = isOn[value.toLowerCase()];
     if (isWanted === undefined) {
-      throw new UserError(`invalid argument "${part}" for "--feature-gates" flag: invalid value of ${name}=${value}`);
+      throw invalidArgument('feature-gates', part, `invalid value of ${name}=${value}`);
     }
     const gate = gates.get(name);
-    if (gate === undefined && !groups.has(name)) {
-      throw new UserError(`invalid argument "${part}" for "--feature-gates" flag: unrecognized feature gate: ${name}`);
-    }
+    if (gate === undefined && !groups.has(name))
+      throw invalidArgument('feature-gates', part, `unrecognized feature gate: ${name}`);
     if (gate?.locked === true && gate.fallback !== isWanted) {
-      throw new UserError(
-        `invalid argument "${part}" for "--feature-gates" flag: cannot set feature gate ${name} to ${isWanted}, feature is locked to ${gate.fallback}`,
+      throw invalidArgument(
+        'feature-gates',
+        part,
+        `cannot set feature gate ${name} to ${isWanted}, feature is locked to ${gate.fallback}`,
       );
     }
     if (isFeature(name)) chosen.set(name, isWanted);

@@ -4,7 +4,7 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { type FlagValues, invalidArgument } from '../flags/flags.ts';
 import { readPem, readPemOf, type PemContent } from '../flags/read-pem.ts';
 import { authenticationFrom } from './authentication-settings.ts';
 import { authorizationFrom } from './authorization-settings.ts';
@@ -16,8 +16,6 @@ import { readFeatureGates } from './feature-gates.ts';
 import type { AdmitKeys } from '../../cluster/process.ts';
 import { encryptionFrom } from './encryption-settings.ts';
 import type { ApiserverSettings } from './read-flags.ts';
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 const optionalPem = (values: FlagValues, flag: string, content: PemContent = 'certificate'): string | undefined => {
   const path = values.optional(flag);
@@ -83,9 +81,7 @@ function portsFrom(text: string): ApiServerOptions['serviceNodePorts'] {
   const first = Number(from);
   const last = sign === '' ? first : sign === '+' ? first + Number(to) : Number(to);
   if (from === '' || last < first || first < 1 || last > portMax) {
-    throw new UserError(
-      `invalid argument "${text}" for "--service-node-port-range" flag: a range such as 30000-32767 is expected`,
-    );
+    throw invalidArgument('service-node-port-range', text, 'a range such as 30000-32767 is expected');
   }
   return { first, last };
 }
@@ -134,7 +130,7 @@ function emulatedMinorFrom([text, ...others]: readonly string[]): ServedMinor | 
 function checkAddress(values: FlagValues, flag: string): string | undefined {
   const address = values.optional(flag);
   if (address !== undefined && isIP(address) === 0) {
-    throw new UserError(`invalid argument "${address}" for "--${flag}" flag: failed to parse IP: "${address}"`);
+    throw invalidArgument(flag, address, `failed to parse IP: "${address}"`);
   }
   return address;
 }
@@ -149,7 +145,7 @@ export function serverSettings(
 ): Omit<ApiServerOptions, 'tls' | 'log'> {
   const tokenFile = values.optional('token-auth-file');
   const egress = egressFrom(values);
-  const settings: Mutable<Omit<ApiServerOptions, 'tls' | 'log'>> = {
+  return {
     etcdServers: values.list('etcd-servers'),
     etcdTls: etcdTlsFrom(values, log),
     etcdPrefix: values.text('etcd-prefix'),
@@ -186,7 +182,6 @@ export function serverSettings(
     runtimeConfig: readRuntimeConfig(values.list('runtime-config')),
     featureGates: readFeatureGates(values.list('feature-gates')).chosen,
     emulatedMinor: emulatedMinorFrom(values.list('emulated-version')),
+    ...(given.has('api-audiences') && { audiences: values.list('api-audiences') }),
   };
-  if (given.has('api-audiences')) settings.audiences = values.list('api-audiences');
-  return settings;
 }

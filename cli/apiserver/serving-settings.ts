@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { NamedCertificate, Renewed, ServingTls } from '../../apiserver/transport/serving-tls.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { type FlagValues, invalidArgument } from '../flags/flags.ts';
 import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ciphersOf } from '../etcd/cipher-suites.ts';
 import { selfSigned } from '../etcd/self-signed.ts';
@@ -53,9 +53,7 @@ function sniFiles(text: string): SniFiles {
   const [files = '', names] = text.split(':');
   const [cert, key, ...rest] = files.split(',').map((part) => part.trim());
   if (!cert || !key || rest.length > 0) {
-    throw new UserError(
-      `invalid argument "${text}" for "--tls-sni-cert-key" flag: expected comma separated certificate and key file paths`,
-    );
+    throw invalidArgument('tls-sni-cert-key', text, 'expected comma separated certificate and key file paths');
   }
   return { cert, key, names: names?.split(',').map((name) => name.trim()) };
 }

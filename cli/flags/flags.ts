@@ -77,27 +77,25 @@ export class FlagValues {
   }
 }
 
+/** Returns the error for a flag's invalid value, in the words of Go's pflag. */
+export const invalidArgument = (flag: string, text: string, why: string): UserError =>
+  new UserError(`invalid argument "${text}" for "--${flag}" flag: ${why}`);
+
 /** Returns the milliseconds of a duration in Go's format, such as `1h30m`. */
 export function readDuration(flag: string, text: string): number {
   const ms = goDurationMs(text);
-  if (ms === undefined) {
-    throw new UserError(
-      `invalid argument "${text}" for "--${flag}" flag: a duration such as 10s, 500ms or 1m30s is expected`,
-    );
-  }
+  if (ms === undefined) throw invalidArgument(flag, text, 'a duration such as 10s, 500ms or 1m30s is expected');
   return ms;
 }
 
 function readNumber(flag: string, text: string): number {
   const value = goInteger(text);
-  if (value === undefined)
-    throw new UserError(`invalid argument "${text}" for "--${flag}" flag: a whole number is expected`);
+  if (value === undefined) throw invalidArgument(flag, text, 'a whole number is expected');
   return value;
 }
 
 function readFloat(flag: string, text: string): number {
-  if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text))
-    throw new UserError(`invalid argument "${text}" for "--${flag}" flag: a number is expected`);
+  if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) throw invalidArgument(flag, text, 'a number is expected');
   return Number(text);
 }
 
@@ -114,8 +112,7 @@ const readers: Readonly<Record<Flag['type'], (flag: string, text: string) => Fla
       .filter((item) => item !== ''),
   boolean(flag, text) {
     const value = goBoolean(text);
-    if (value === undefined)
-      throw new UserError(`invalid argument "${text}" for "--${flag}" flag: true or false is expected`);
+    if (value === undefined) throw invalidArgument(flag, text, 'true or false is expected');
     return value;
   },
 };
@@ -131,23 +128,19 @@ export function addFlags(
   hidden: readonly Pick<Flag, 'name' | 'type'>[] = [],
 ): () => FlagValues {
   const given = new Map<string, string>();
-  for (const { name, type } of hidden) {
-    const option = new Option(`--${name} ${type === 'boolean' ? '[true|false]' : `<${type}>`}`).hideHelp();
-    option.argParser((value: string) => given.set(name, value));
-    if (type === 'boolean') option.preset('true');
-    command.addOption(option);
-  }
+  const optionOf = ({ name, type, accumulates }: Pick<Flag, 'name' | 'type' | 'accumulates'>, text = ''): Option => {
+    const option = new Option(`--${name} ${type === 'boolean' ? '[true|false]' : `<${type}>`}`, text);
+    option.argParser((value: string) =>
+      given.set(name, accumulates && given.has(name) ? `${given.get(name)},${value}` : value),
+    );
+    return type === 'boolean' ? option.preset('true') : option;
+  };
+  for (const flag of hidden) command.addOption(optionOf(flag).hideHelp());
   // keep commander from appending the defaults, because the descriptions already name them
   command.configureHelp({ optionDescription: ({ description }) => description });
   for (const flag of flags) {
-    const placeholder = flag.type === 'boolean' ? '[true|false]' : `<${flag.type}>`;
     const fallback = flag.fallback === undefined ? '' : ` (default ${flag.fallback})`;
-    const option = new Option(`--${flag.name} ${placeholder}`, `${flag.text}${fallback}`);
-    option.argParser((value: string) =>
-      given.set(flag.name, flag.accumulates && given.has(flag.name) ? `${given.get(flag.name)},${value}` : value),
-    );
-    if (flag.type === 'boolean') option.preset('true');
-    command.addOption(option);
+    command.addOption(optionOf(flag, `${flag.text}${fallback}`));
   }
   return () => {
     const values = new Map<string, FlagValue>();
