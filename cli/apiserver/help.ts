@@ -1,10 +1,9 @@
-import { flagLines, foreignNames } from '../flags/foreign-flag.ts';
+import { foreignHelp, groupsHelp } from '../flags/foreign-flag.ts';
 import { apiserverFlagGroups } from './apiserver-flags.ts';
 import { foreignFlags } from './foreign-flags.ts';
 
 /** `kuorum apiserver --help` */
 export function apiserverHelp(): string {
-  const groups = apiserverFlagGroups.map(({ title, flags }) => `${title}:\n${flags.map(flagLines).join('\n')}\n`);
   return `Usage: kuorum apiserver [flags]
 
 Run a Kubernetes API server on any etcd v3 store. The flags are those of kube-apiserver.
@@ -15,12 +14,8 @@ Options:
   --version
       print the version and exit
 
-${groups.join('\n')}
-Accepted, but without effect (the log says why):
-  ${foreignNames(foreignFlags, (only) => only === undefined)}
-
-Accepted only with values that match Kuorum's fixed behaviour:
-  ${foreignNames(foreignFlags, (only) => only !== undefined)}
+${groupsHelp(apiserverFlagGroups)}
+${foreignHelp(foreignFlags)}
 
 Examples:
   kuorum apiserver --etcd-servers=http://127.0.0.1:2379 --secure-port=6443 --tls-cert-file=api.crt \\

@@ -172,8 +172,7 @@ export function registerComponentCommands(program: Command): void {
   for (const { name, text, flags, foreign = [], example, run } of components) {
     const command = program.command(name).description(text);
     const read = addFlags(command, flags, foreign);
-    const ignored =
-      foreign.length === 0 ? '' : `\n\nAccepted, but without effect:\n  ${foreignNames(foreign, () => true)}`;
+    const ignored = foreign.length === 0 ? '' : `\n\nAccepted, but without effect:\n  ${foreignNames(foreign)}`;
     command.addHelpText('after', `\nExamples:\n${example.replace(/^/gm, '  ')}${ignored}`);
     command.action(async () => run(read()));
   }

@@ -1,4 +1,4 @@
-import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
+import { commonForeignFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
 
 const noPort = 'this process does not listen on any port';
 const alwaysConcurrent = 'each controller works on several objects at a time';
@@ -15,17 +15,9 @@ export const foreignCloudFlags: readonly ForeignFlag[] = [
   ...withoutEffect('controllers react to each change immediately', 'duration', 'node-sync-period', 'min-resync-period'),
   ...withoutEffect('all controllers start at once', 'duration', 'controller-start-interval'),
   ...withoutEffect('all controllers use --kubeconfig', 'boolean', 'use-service-account-credentials'),
-  ...withoutEffect('requests to the API server are not throttled', 'float', 'kube-api-burst', 'kube-api-qps'),
-  ...withoutEffect('requests are always in JSON', 'text', 'kube-api-content-type'),
   ...withoutEffect('leader migration is not supported', 'boolean', 'enable-leader-migration'),
   ...withoutEffect('leader migration is not supported', 'text', 'leader-migration-config'),
   ...withoutEffect('there is no profiler', 'boolean', 'profiling', 'contention-profiling'),
-  ...withoutEffect(
-    'this component has no feature gates or hidden metrics',
-    'text',
-    'feature-gates',
-    'show-hidden-metrics-for-version',
-  ),
   ...withoutEffect(
     noPort,
     'text',
@@ -47,5 +39,5 @@ export const foreignCloudFlags: readonly ForeignFlag[] = [
   ...withoutEffect(noPort, 'boolean', 'authentication-skip-lookup', 'authentication-tolerate-lookup-failure'),
   ...withoutEffect('the lock is a Lease in kube-system', 'text', 'leader-elect-resource-lock'),
   ...withoutEffect('the lock is a Lease in kube-system', 'text', 'leader-elect-resource-namespace'),
-  ...foreignLogFlags,
+  ...commonForeignFlags,
 ];

@@ -1,8 +1,7 @@
-import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
+import { commonForeignFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
 
 const noIpvs = 'there is no ipvs mode';
 const noSysctls = "the proxy leaves the kernel's settings as they are";
-const noThrottle = 'requests to the API server are not throttled';
 const noResync = 'the proxy applies each change immediately';
 
 /** Flags of kube-proxy that `kuorum proxy` accepts without effect, so that manifests for kube-proxy work. */
@@ -21,20 +20,12 @@ export const foreignProxyFlags: readonly ForeignFlag[] = [
     'pod-bridge-interface',
   ),
   ...withoutEffect('--cluster-cidr determines which clients are pods', 'text', 'pod-interface-name-prefix'),
-  ...withoutEffect(
-    'this component has no feature gates or hidden metrics',
-    'text',
-    'feature-gates',
-    'show-hidden-metrics-for-version',
-  ),
   ...withoutEffect('NodePorts are never served on loopback addresses', 'boolean', 'iptables-localhost-nodeports'),
   ...withoutEffect('the masquerade bit is always 14', 'number', 'iptables-masquerade-bit'),
   ...withoutEffect(noIpvs, 'text', 'ipvs-exclude-cidrs', 'ipvs-scheduler'),
   ...withoutEffect(noIpvs, 'boolean', 'ipvs-strict-arp'),
   ...withoutEffect(noIpvs, 'duration', 'ipvs-min-sync-period', 'ipvs-sync-period', 'ipvs-tcp-timeout'),
   ...withoutEffect(noIpvs, 'duration', 'ipvs-tcpfin-timeout', 'ipvs-udp-timeout'),
-  ...withoutEffect(noThrottle, 'float', 'kube-api-burst', 'kube-api-qps'),
-  ...withoutEffect('requests are always in JSON', 'text', 'kube-api-content-type'),
   ...withoutEffect('there is no profiler', 'boolean', 'profiling'),
-  ...foreignLogFlags,
+  ...commonForeignFlags,
 ];

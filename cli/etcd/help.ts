@@ -1,10 +1,9 @@
-import { flagLines, foreignNames } from '../flags/foreign-flag.ts';
+import { foreignHelp, groupsHelp } from '../flags/foreign-flag.ts';
 import { etcdFlagGroups } from './etcd-flags.ts';
 import { foreignFlags } from './foreign-flags.ts';
 
 /** `kuorum etcd --help` */
 export function etcdHelp(): string {
-  const groups = etcdFlagGroups.map(({ title, flags }) => `${title}:\n${flags.map(flagLines).join('\n')}\n`);
   return `Usage: kuorum etcd [flags]
 
 Run one member of the store, with the etcd v3 API and Raft replication. The flags are those of etcd.
@@ -17,14 +16,10 @@ Each flag is also an environment variable (--data-dir is ETCD_DATA_DIR) and a ke
 
 Options:
 
-${groups.join('\n')}
+${groupsHelp(etcdFlagGroups)}
 Flag names of etcd 3.4 and 3.5, such as --experimental-corrupt-check-time, also work.
 
-Accepted, but without effect (the log says why):
-  ${foreignNames(foreignFlags, (only) => only === undefined)}
-
-Accepted only with values that match Kuorum's fixed behaviour:
-  ${foreignNames(foreignFlags, (only) => only !== undefined)}
+${foreignHelp(foreignFlags)}
 
 Examples:
   kuorum etcd --name m1 --data-dir /tmp/m1 --listen-client-urls http://127.0.0.1:2379 \\

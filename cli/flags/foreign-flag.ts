@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import type { TableFlag } from './flag-table.ts';
+import { type TableFlag, type FlagGroup } from './flag-table.ts';
 import { readFlag, type Flag, type FlagValue } from './flags.ts';
 
 /** A flag of the upstream component that has no effect in Kuorum. */
@@ -16,8 +16,16 @@ export interface ForeignFlag {
 export const withoutEffect = (why: string, type: ForeignFlag['type'], ...names: readonly string[]): ForeignFlag[] =>
   names.map((name) => ({ name, type, why }));
 
-/** The logging flags that all Kubernetes components have. */
-export const foreignLogFlags: readonly ForeignFlag[] = [
+/** The flags that kube-proxy and cloud-controller-manager have in common. */
+export const commonForeignFlags: readonly ForeignFlag[] = [
+  ...withoutEffect('requests to the API server are not throttled', 'float', 'kube-api-burst', 'kube-api-qps'),
+  ...withoutEffect('requests are always in JSON', 'text', 'kube-api-content-type'),
+  ...withoutEffect(
+    'this component has no feature gates or hidden metrics',
+    'text',
+    'feature-gates',
+    'show-hidden-metrics-for-version',
+  ),
   ...withoutEffect('use --log-level', 'number', 'v'),
   ...withoutEffect('use --log-level', 'text', 'vmodule', 'log-flush-frequency'),
   ...withoutEffect('use --logging-format', 'text', 'log-json-info-buffer-size', 'log-text-info-buffer-size'),
@@ -63,20 +71,27 @@ export function readTableFlag(flag: TableFlag, text: string): FlagValue {
 const indent = 6;
 
 /** Returns `  --name <type>` with the description below it. */
-export function flagLines({ name, type, fallback, choices, text }: TableFlag): string {
+function flagLines({ name, type, fallback, choices, text }: TableFlag): string {
   const placeholder = type === 'boolean' ? '' : ` <${choices?.filter((each) => each !== '').join('|') ?? type}>`;
   const known = fallback === undefined || fallback === '' ? '' : ` (default ${fallback})`;
   return `  --${name}${placeholder}\n${' '.repeat(indent)}${text}${known}`;
 }
 
+/** Returns the help's section for each group of flags. */
+export const groupsHelp = (groups: readonly FlagGroup[]): string =>
+  groups.map(({ title, flags }) => `${title}:\n${flags.map(flagLines).join('\n')}\n`).join('\n');
+
 /** Lists the names of upstream flags that have no effect, wrapped into lines, for the end of a help text. */
-export const foreignNames = (
-  flags: readonly ForeignFlag[],
-  which: (only: readonly string[] | undefined) => boolean,
-): string =>
+export const foreignNames = (flags: readonly ForeignFlag[]): string =>
   flags
-    .filter(({ only }) => which(only))
     .map(({ name }) => `--${name}`)
     .sort()
     .join(', ')
     .replace(/(.{60,100},) /g, '$1\n  ');
+
+/** Returns the help's two sections on upstream flags: those without effect, and those with fixed values. */
+export const foreignHelp = (flags: readonly ForeignFlag[]): string => `Accepted, but without effect (the log says why):
+  ${foreignNames(flags.filter(({ only }) => only === undefined))}
+
+Accepted only with values that match Kuorum's fixed behaviour:
+  ${foreignNames(flags.filter(({ only }) => only !== undefined))}`;
