@@ -4,16 +4,7 @@ import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
 import { dataDirOf, defaultRevisionBump, homePath } from '../../cluster/files.ts';
 import { dataDirText } from '../choice/data-dir.ts';
-import { durationMsOf } from './describe-command.ts';
-
-const wholeNumber =
-  (flag: string) =>
-  (text: string): number => {
-    if (!/^\d+$/.test(text) || !Number.isSafeInteger(Number(text))) {
-      throw new UserError(`${flag} must be a whole number, not "${text}"`);
-    }
-    return Number(text);
-  };
+import { durationMsOf, wholeNumber } from './describe-command.ts';
 
 /** Adds the flags for connecting to a store. They have the same names as in etcdctl. */
 const withStore = (command: Command): Command =>

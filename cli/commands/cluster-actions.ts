@@ -44,6 +44,7 @@ import {
 import type { Layout } from '../../cluster/files.ts';
 import { checkCertificates } from '../doctor/certificate-check.ts';
 import { statusText } from '../status/status-text.ts';
+import { wantsJson } from './describe-command.ts';
 import { keptVariablesLines } from './greeting.ts';
 
 /** Resolves a component's name: `leader` means the current leader's replica, and `2` means replica-2. */
@@ -160,15 +161,15 @@ export async function down(dataDir: string): Promise<void> {
 }
 
 export async function status(dataDir: string, output: string | undefined): Promise<void> {
-  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  const isJson = wantsJson(output);
   reportLongWaits();
   const cluster = Cluster.open(dataDir);
   if (isSingleProcess(cluster.layout)) {
-    if (output === undefined) return print(singleProcessText);
+    if (!isJson) return print(singleProcessText);
     notice(singleProcessText);
   }
   const current = await cluster.status();
-  print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
+  print(isJson ? JSON.stringify(current, null, 2) : statusText(current));
   for (const finding of checkRunFiles(cluster.layout)) notice(findingText(finding));
   if (current.leaders !== null || current.front.state !== 'running') return;
   // the API may seem silent only because this command lacks a certificate

@@ -8,6 +8,7 @@ import { forgetGoneClusters, knownClusters, runningComponents } from '../../clus
 import { hasLostProject, linkTarget, loadState, originOf } from '../../cluster/files.ts';
 import { canAsk, confirm } from '../ask.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
+import { wantsJson } from './describe-command.ts';
 import { deleteCluster } from './reset.ts';
 
 interface Entry {
@@ -67,9 +68,9 @@ function isLinkedHere(dataDir: string): boolean {
 
 /** `kuorum list` */
 export function list(output: string | undefined): void {
-  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  const isJson = wantsJson(output);
   const entries = knownClusters().map(entryOf);
-  if (output === 'json') return print(JSON.stringify(entries, null, 2));
+  if (isJson) return print(JSON.stringify(entries, null, 2));
   print(entries.length === 0 ? 'No clusters; `kuorum up` creates one' : tableOf(entries));
   for (const { problem } of entries) if (problem !== undefined) print(`\n${problem}`);
   const gone = entries.filter(({ isProjectGone }) => isProjectGone);

@@ -4,7 +4,8 @@ import { UserError } from '../../base/user-error.ts';
 
 /** Parses the value of the flag `name`. */
 export const wholeNumber = (name: string) => (value: string) => {
-  if (!/^\d+$/.test(value)) throw new UserError(`${name} must be a whole number, not "${value}"`);
+  if (!/^\d+$/.test(value) || !Number.isSafeInteger(Number(value)))
+    throw new UserError(`${name} must be a whole number, not "${value}"`);
   return Number(value);
 };
 
@@ -21,3 +22,9 @@ export const repeated = (value: string, earlier: readonly string[] = []): string
 /** Adds examples to a command's help, one on each line. */
 export const examples = (command: Command, lines: string): Command =>
   command.addHelpText('after', `\nExamples:\n${lines.replace(/^/gm, '  ')}`);
+
+/** True for `-o json`, false without the flag. Throws for any other format. */
+export function wantsJson(output: string | undefined): boolean {
+  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  return output === 'json';
+}

@@ -29,6 +29,7 @@ import { clusterOf, type KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { replicasOf } from '../dashboard/cluster-replicas.ts';
 import { balancerOutage } from './balancer-outage.ts';
+import { wantsJson } from './describe-command.ts';
 
 export interface WhyFlags extends KubeAccess {
   readonly namespace?: string;
@@ -156,8 +157,7 @@ function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
 }
 
 async function report(target: string | undefined, flags: WhyFlags): Promise<number> {
-  if (flags.output !== undefined && flags.output !== 'json')
-    throw new UserError(`-o ${flags.output} is unknown; use -o json`);
+  const isJson = wantsJson(flags.output);
   const { config, namespace: defaultNamespace } = clusterOf(flags);
   const namespace = flags.namespace ?? defaultNamespace;
   const client = createKubeClient(config);
@@ -187,7 +187,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
     const diagnosis = await diagnose(client, reading, { ...scope, stalled }, nowMs);
     const texts = findingTexts([...diagnosis.problems, ...diagnosis.notes], nowMs, paints);
     const text = [...texts, summary(diagnosis, scope, target) + gapsText(reading, scope)].join('\n\n');
-    print(flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text);
+    print(isJson ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text);
     return diagnosis.problems.length > 0 ? 1 : 0;
   } finally {
     await client.close();

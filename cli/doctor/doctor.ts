@@ -1,5 +1,5 @@
 import { print } from '../../base/print.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { messageOf } from '../../base/user-error.ts';
 import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
 import {
   Cluster,
@@ -29,6 +29,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 import { checkOpenFiles, checkProcessLimit } from '../../base/system/limit-checks.ts';
+import { wantsJson } from '../commands/describe-command.ts';
 import { checkFolder } from './folder-check.ts';
 import * as machine from './machine-checks.ts';
 
@@ -150,8 +151,7 @@ function reminderOf(subject: Subject, findings: readonly Finding[]): string[] {
 
 /** `kuorum doctor`. The exit code is 1 if a check fails. */
 export async function doctor(options: DoctorOptions): Promise<void> {
-  const { output } = options;
-  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  const isJson = wantsJson(options.output);
   reportLongWaits();
   const subject = await subjectOf(options);
   const findings = [...(await examine(subject)), leftCgroups()];
@@ -162,6 +162,6 @@ export async function doctor(options: DoctorOptions): Promise<void> {
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
   const reminder = (options.dataDir ?? options.file) === undefined ? [] : reminderOf(subject, findings);
   const lines = [...findings.map(linesOf), '', ...reminder, summary];
-  print(output === 'json' ? JSON.stringify(findings, null, 2) : lines.join('\n'));
+  print(isJson ? JSON.stringify(findings, null, 2) : lines.join('\n'));
   if (faults > 0) process.exitCode = 1;
 }

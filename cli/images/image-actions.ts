@@ -14,6 +14,7 @@ import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
 import { isSudo, linkedClusters, refuseRootAt } from '../../cluster/files.ts';
+import { wantsJson } from '../commands/describe-command.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
@@ -123,7 +124,7 @@ export async function pull(names: readonly string[]): Promise<void> {
 
 /** `kuorum image list` */
 export async function list(output: string | undefined): Promise<void> {
-  if (output !== undefined && output !== 'json') throw new UserError(`--output must be json, not "${output}"`);
+  const isJson = wantsJson(output);
   const images = await withStore(async (store) => {
     const all = await store.list();
     for (const image of await store.damaged()) {
@@ -133,7 +134,7 @@ export async function list(output: string | undefined): Promise<void> {
     }
     return all;
   });
-  if (output === 'json') {
+  if (isJson) {
     print(JSON.stringify(images, ['id', 'names', 'digests', 'sizeBytes', 'isInUse'], 2));
     return;
   }

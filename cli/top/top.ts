@@ -9,6 +9,7 @@ import { usageHistory } from '../../client/usage/usage-history.ts';
 import { clusterOf, refusedAdvice, type KubeAccess } from '../choice/kube-access.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
+import { wantsJson } from '../commands/describe-command.ts';
 import { lastOf, sparkLine, usageRows, type CurrentUsage, type UsageRow } from './usage-rows.ts';
 
 export interface TopFlags extends KubeAccess {
@@ -63,8 +64,7 @@ function table(rows: readonly UsageRow[], kind: string, flags: TopFlags): string
 export async function top(what: string, flags: TopFlags): Promise<void> {
   const of = /^no(des?)?$/.test(what) ? 'nodes' : /^po(ds?)?$/.test(what) ? 'pods' : undefined;
   if (of === undefined) throw new UserError(`use \`kuorum top pods\` or \`kuorum top nodes\`, not "${what}"`);
-  if (flags.output !== undefined && flags.output !== 'json')
-    throw new UserError(`-o ${flags.output} is not supported; use -o json`);
+  const isJson = wantsJson(flags.output);
   const { config, namespace: own } = clusterOf(flags);
   const namespace = flags.allNamespaces ? undefined : (flags.namespace ?? own);
   const client = createKubeClient({ ...config, userAgent: 'kuorum-top' });
@@ -82,7 +82,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
       return [];
     });
     const rows = usageRows(history, present, of);
-    if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
+    if (isJson) print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
     else process.stderr.write('kuorum: no usage data yet; nodes measure usage every 15 s\n');
   } catch (error) {
