@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { notice } from '../print.ts';
 import { spawn } from './spawn.ts';
 import { endSignals } from './end-signals.ts';
 
@@ -45,12 +46,12 @@ export function killDescendantsOnExit(exitCode: number): Guard {
   });
   guard.unref();
   guard.on('error', ({ message }) => {
-    process.stderr.write(`kuorum: if this command is killed, its processes will keep running: ${message}\n`);
+    notice(`if this command is killed, its processes will keep running: ${message}`);
   });
   guard.stdin.on('error', () => {}); // a write fails if the guard was killed; ignore that
   process.env[variable] = '1';
   const giveUp = (): never => {
-    process.stderr.write(`kuorum: the clean-up is still running ${cleanUpMs / 1000} s after the signal; giving up\n`);
+    notice(`the clean-up is still running ${cleanUpMs / 1000} s after the signal; giving up`);
     return process.exit(exitCode);
   };
   for (const name of endSignals) process.once(name, () => setTimeout(giveUp, cleanUpMs).unref());

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -30,7 +30,6 @@ import {
   plainName,
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { notice } from '../choice/change-cluster.ts';
 import { reportEtcdLog } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {

@@ -1,12 +1,7 @@
+import { notice } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { changeCluster as change, renewLinks } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
-
-/**
- * Prints a notice, such as one about another command's unfinished work. Uses standard error, to keep it out of this
- * command's regular output.
- */
-export const notice = (line: string): void => void process.stderr.write(`kuorum: ${line}\n`);
 
 /** Makes this command print what it is waiting for during a long wait. */
 export const reportLongWaits = (): void => void (longWaits.tell = notice);

@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import { notice } from '../../base/print.ts';
 import type { RestoreFlags } from '../backup/snapshot-actions.ts';
 import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -25,7 +26,7 @@ async function addressOf(options: StoreOptions): Promise<StoreAddress> {
   const { checkAddress, storeAddress } = await import('../backup/store-connection.ts');
   const address = storeAddress(options, options.endpoints === undefined ? dataDirOf(options) : '');
   const warning = checkAddress(address, options, process.env);
-  if (warning !== undefined) process.stderr.write(`kuorum: ${warning}\n`);
+  if (warning !== undefined) notice(`${warning}`);
   return address;
 }
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { findingText } from '../../base/system/finding.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import {
   Cluster,
   beginStart,

@@ -2,7 +2,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { pollUntil } from '../../base/time/poll-until.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
@@ -24,7 +24,7 @@ import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { canAsk, confirm } from '../ask.ts';
-import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { commandName } from './greeting.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { untilAborted } from '../../base/abort.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { rfc3339 } from '../../base/clock.ts';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -37,8 +37,7 @@ function printHistory(store: BackupFile, target: string | undefined, marksFile: 
 
 async function revisionOf(folder: string, at: string | undefined): Promise<number | undefined> {
   if (at === undefined) return undefined;
-  const onLate = (lastMs: number): void =>
-    void process.stderr.write(`kuorum: --at ${at} is after the last change, at ${rfc3339(lastMs)} (UTC)\n`);
+  const onLate = (lastMs: number): void => notice(`--at ${at} is after the last change, at ${rfc3339(lastMs)} (UTC)`);
   const revision = await withBackup(join(folder, 'store.db'), (store) => revisionAt(changesIn(store), at, onLate));
   if (revision !== undefined) return revision;
   throw new UserError(
@@ -68,7 +67,7 @@ export async function replay(file: string, command: readonly string[], options: 
   const { history, at, port } = options;
   if (history !== undefined) {
     if (at !== undefined || port !== undefined || command.length > 0)
-      process.stderr.write('kuorum: --history opens no cluster, so --at, --port and a command have no effect\n');
+      notice('--history opens no cluster, so --at, --port and a command have no effect');
     await withBackup(join(folder, 'store.db'), (store) =>
       printHistory(store, history === true ? undefined : history, join(folder, 'logs', 'marks.log')),
     );

@@ -15,6 +15,7 @@ import { recordCluster } from '../recording/record-cluster.ts';
 import { commandName } from './greeting.ts';
 import { runCommand } from './run-command.ts';
 import { linkedAbort, unlessAborted } from '../../base/abort.ts';
+import { notice } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 
@@ -66,7 +67,7 @@ async function showProblems(kubeconfig: string, interrupted: AbortSignal): Promi
   const { signal } = linkedAbort([interrupted, timeoutSignal(problemsTimeoutMs)]).controller;
   const text = await unlessAborted(problems, signal).catch(() => '');
   await client.close();
-  if (text !== '') process.stderr.write(`kuorum: problems in the cluster:\n${text}\n`);
+  if (text !== '') notice(`problems in the cluster:\n${text}`);
 }
 
 /** Runs a command against a temporary cluster. Resolves with the command's exit code. */

@@ -1,4 +1,4 @@
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
@@ -52,10 +52,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     if (ingress === undefined) throw new UserError(await missingText(client, name, namespace));
     const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ path = '/' }) => path);
     const hasRoot = ingress.spec?.defaultBackend !== undefined || paths.includes('/') || paths.length === 0;
-    if (!hasRoot)
-      process.stderr.write(
-        `kuorum: the rules of the Ingress only match paths under ${[...new Set(paths)].join(', ')}\n`,
-      );
+    if (!hasRoot) notice(`the rules of the Ingress only match paths under ${[...new Set(paths)].join(', ')}`);
     // if a Service has the same name, the Ingress's host name needs the prefix `ingress.` to tell them apart
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
@@ -96,7 +93,7 @@ export async function url(dataDir: string, service: string, namespace: string): 
   try {
     const { urls, note } = await find(client, layout, service, namespace);
     print(urls.join('\n'));
-    if (note !== undefined) process.stderr.write(`kuorum: nothing answers there yet: ${note}\n`);
+    if (note !== undefined) notice(`nothing answers there yet: ${note}`);
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw new UserError(`cannot look up the Service: ${messageOf(error)}`, 1, { cause: error });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { findingText } from '../../base/system/finding.ts';
 import { helloName } from '../../node/images/hello/hello-image.ts';
 import { ImageError } from '../../node/images/image-error.ts';
@@ -19,13 +19,12 @@ import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
-const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\n`);
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);
 
 function warnAboutSudo(): void {
   if (!isSudo()) return;
-  warn(
+  notice(
     `with sudo, images go to root's store in ${imagesFolder()}. For a cluster that runs without sudo, run this command without sudo`,
   );
 }
@@ -71,7 +70,7 @@ async function loadInto(store: ImageStore, { content, name, done }: ImageSource)
 
 /** `kuorum image load` */
 export async function load(sources: readonly string[]): Promise<void> {
-  const clusters = linkedClusters(warn);
+  const clusters = linkedClusters(notice);
   await withStore(async (store) => {
     warnAboutOwnership(store);
     warnAboutSudo();
@@ -89,7 +88,7 @@ export async function loadShared(name: string): Promise<void> {
 }
 
 async function stopSharing(images: readonly NamedImage[]): Promise<void> {
-  const clusters = linkedClusters(warn);
+  const clusters = linkedClusters(notice);
   if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
 
@@ -128,7 +127,7 @@ export async function list(output: string | undefined): Promise<void> {
   const images = await withStore(async (store) => {
     const all = await store.list();
     for (const image of await store.damaged()) {
-      warn(
+      notice(
         `the image ${nameOf(image)} is damaged: ${image.path} is missing, incomplete or changed, or was unpacked without subordinate ids. Load or pull the image again`,
       );
     }

@@ -1,5 +1,5 @@
 import { decodeMetricsList, quantityIn } from '../../client/usage/resource-metrics.ts';
-import { print } from '../../base/print.ts';
+import { print, notice } from '../../base/print.ts';
 import { usageRanges } from '../../api/pods/usage-ranges.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { isForbidden } from '../../client/api-errors.ts';
@@ -84,7 +84,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     const rows = usageRows(history, present, of);
     if (isJson) print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
-    else process.stderr.write('kuorum: no usage data yet; nodes measure usage every 15 s\n');
+    else notice('no usage data yet; nodes measure usage every 15 s');
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw new UserError(`cannot read the resource usage: ${messageOf(error)}${refusedAdvice(error)}`, 1, {
