@@ -1,7 +1,8 @@
-import { closeSync, existsSync, fstatSync, mkdtempSync, openSync, readSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { readPart } from '../../base/files/read-part.ts';
 import { version } from '../../base/version.ts';
 import { adminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -20,16 +21,9 @@ const historyBytesMax = 256 * 1024 * 1024;
 const logBytesMax = 4 * 1024 * 1024;
 
 function endOfFile(file: string): Buffer {
-  const handle = openSync(file, 'r');
-  try {
-    const { size } = fstatSync(handle);
-    const wanted = Math.min(size, logBytesMax + 1);
-    const end = Buffer.alloc(wanted);
-    const bytes = readSync(handle, end, 0, wanted, size - wanted);
-    return lastPart(end.subarray(0, bytes), logBytesMax);
-  } finally {
-    closeSync(handle);
-  }
+  const { size } = statSync(file);
+  const wanted = Math.min(size, logBytesMax + 1);
+  return lastPart(readPart(file, size - wanted, wanted), logBytesMax);
 }
 
 /** A log that was rotated a moment ago has most of its lines in the older file. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
+import { readFileSync, statSync, type Stats } from 'node:fs';
 import { constants, gunzipSync } from 'node:zlib';
+import { readPart } from '../../../base/files/read-part.ts';
 import { compressed } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { partsSince } from '../../../node/kubelet/server/log-parts.ts';
 import type { Read, RecordReader } from './read-records.ts';
@@ -42,26 +43,16 @@ const quietMs = 10_000;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
-function readRaw(path: string, offset: number, length: number): Buffer {
-  const file = openSync(path, 'r');
-  try {
-    const bytes = Buffer.alloc(length);
-    return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
-  } finally {
-    closeSync(file);
-  }
-}
-
 const readAt = (path: string, offset: number): Buffer =>
   path.endsWith(compressed)
     ? gunzipSync(readFileSync(path)).subarray(offset, offset + chunkBytesMax)
-    : readRaw(path, offset, chunkBytesMax);
+    : readPart(path, offset, chunkBytesMax);
 
 function headOf(path: string): string | undefined {
   if (find(path) === undefined) return undefined;
   const start = path.endsWith(compressed)
-    ? gunzipSync(readRaw(path, 0, compressedHeadBytesMax), { finishFlush: constants.Z_SYNC_FLUSH })
-    : readRaw(path, 0, headBytesMax);
+    ? gunzipSync(readPart(path, 0, compressedHeadBytesMax), { finishFlush: constants.Z_SYNC_FLUSH })
+    : readPart(path, 0, headBytesMax);
   const [line = ''] = start.toString('latin1', 0, headBytesMax).split('\n');
   return createHash('sha1').update(line).digest('base64');
 }

@@ -1,5 +1,6 @@
-import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { readPart } from '../../../base/files/read-part.ts';
 
 import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/wal/record.ts';
 
@@ -37,13 +38,8 @@ const isFolder = (path: string): boolean =>
 export function isOurLog(folder: string): boolean {
   const segment = namesIn(folder).find((name) => name.endsWith('.wal'));
   if (segment === undefined) return true;
-  const head = Buffer.alloc(segmentHeaderBytes);
-  const file = openSync(join(folder, segment), 'r');
-  try {
-    readSync(file, head);
-  } finally {
-    closeSync(file);
-  }
+  // pad a shorter file with zeros
+  const head = Buffer.concat([readPart(join(folder, segment), 0, segmentHeaderBytes)], segmentHeaderBytes);
   // a damaged header is still ours if it begins with `KUOR`, because etcd's files begin with a record length
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
