@@ -3,6 +3,7 @@ import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dayMs, machineTimeMs, systemClock } from '../clock.ts';
+import { memoizedByObject } from '../memoized.ts';
 import type { KeyPair } from './key-pair.ts';
 import { serialNumber } from './serial-number.ts';
 
@@ -91,13 +92,7 @@ async function readIssuer(ca: KeyPair): Promise<Issuer> {
 /**
  * Caches parsed CAs: a starting cluster needs a dozen certificates, and parsing the CA is a third of each one's cost.
  */
-const issuers = new WeakMap<KeyPair, Promise<Issuer>>();
-
-function issuerOf(ca: KeyPair): Promise<Issuer> {
-  const known = issuers.get(ca) ?? readIssuer(ca);
-  issuers.set(ca, known);
-  return known;
-}
+const issuerOf = memoizedByObject(readIssuer);
 
 /** Issues a certificate for `subject` with a new key, signed by `ca`. */
 export async function issueCertificate(

@@ -1,21 +1,10 @@
 import { createHash } from 'node:crypto';
+import { memoizedByObject } from '../memoized.ts';
 
-interface Content {
-  readonly hash: string;
-  readonly length: number;
-}
-
-const contents = new WeakMap<object, Content>();
-
-function contentOf(object: object): Content {
-  let content = contents.get(object);
-  if (content === undefined) {
-    const json = JSON.stringify(object);
-    content = { hash: createHash('sha256').update(json).digest('base64'), length: json.length };
-    contents.set(object, content);
-  }
-  return content;
-}
+const contentOf = memoizedByObject((object: object) => {
+  const json = JSON.stringify(object);
+  return { hash: createHash('sha256').update(json).digest('base64'), length: json.length };
+});
 
 /** Returns the hash of an object's JSON. It is cached, so do not change the object afterwards. */
 export const contentHash = (object: object): string => contentOf(object).hash;

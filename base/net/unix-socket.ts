@@ -4,6 +4,7 @@
  *
  *     /a/very/long/folder/front.sock  →  /proc/self/fd/21/front.sock
  */
+import { once } from 'node:events';
 import { chmodSync, closeSync, existsSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { connect, Socket, type IpcNetConnectOpts, type Server } from 'node:net';
 import { basename, dirname, join } from 'node:path';
@@ -44,13 +45,7 @@ export async function listenUnix(server: Server, path: string): Promise<() => vo
   rmSync(fresh, { force: true });
   const short = shortPath(fresh);
   try {
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ path: short.path }, () => {
-        server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(server.listen({ path: short.path }), 'listening');
   } finally {
     short.done();
   }

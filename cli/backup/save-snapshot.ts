@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { newPartOf } from '../../base/files/part-file.ts';
+import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callError, StoreConnection, type StoreAddress } from './store-connection.ts';
@@ -94,12 +95,7 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
     await check?.(part);
     await onDisk(file, async () => {
       await rename(part, file);
-      const directory = await open(dirname(file), 'r');
-      try {
-        await directory.sync();
-      } finally {
-        await directory.close();
-      }
+      await syncDirectory(dirname(file));
     });
     return { endpoint, ...received };
   } catch (error) {

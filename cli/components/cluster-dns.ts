@@ -7,6 +7,7 @@ import { inClusterConfig } from '../../client/in-cluster-config.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { dnsPort, startDnsServer } from '../../node/dns/dns-server.ts';
 import { parseTarget, targetText, type Target } from '../../base/net/connect-target.ts';
+import { isLoopback } from '../../base/net/ip-address.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
@@ -36,8 +37,7 @@ function listensAt(host: string, address: string): boolean {
   if (host === address) return true;
   if (host !== (isIP(address) === 6 ? '::' : '0.0.0.0')) return false;
   return (
-    /^(127\.|::1$)/.test(address) ||
-    Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
+    isLoopback(address) || Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
   );
 }
 

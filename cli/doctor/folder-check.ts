@@ -1,13 +1,14 @@
-import { closeSync, fsyncSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { nearestExisting } from '../../base/files/nearest-existing.ts';
+import { mebibyte } from '../../base/files/read-text.ts';
 import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
 import { fault, faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 
-const mebibyte = 1024 * 1024;
 const freeMin = 16 * mebibyte;
 const freeRecommended = 1024 * mebibyte;
 
@@ -16,22 +17,12 @@ async function socketError(path: string): Promise<string | undefined> {
   if (Buffer.byteLength(path) > socketPathBytesMax) return undefined; // Node.js would truncate or refuse the path
   const server = createServer();
   try {
-    await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve));
+    await once(server.listen(path), 'listening');
     return undefined;
   } catch (error) {
     return messageOf(error);
   } finally {
     server.close();
-  }
-}
-
-function writeSomething(file: string): void {
-  const descriptor = openSync(file, 'w');
-  try {
-    writeSync(descriptor, Buffer.alloc(4096, 1));
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
   }
 }
 
@@ -54,7 +45,7 @@ export async function checkFolder(dataDir: string): Promise<Finding[]> {
   let temporary: string | undefined;
   try {
     temporary = mkdtempSync(join(place, '.kuorum-doctor-'));
-    writeSomething(join(temporary, 'file'));
+    writeFileSync(join(temporary, 'file'), Buffer.alloc(4096, 1), { flush: true });
     const problem = await socketError(join(temporary, 's'));
     const folder =
       problem === undefined

@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
@@ -64,17 +65,11 @@ export function lastPart(text: Buffer, bytesMax: number): Buffer {
 /** Reads the tails of all containers' logs. Those that cannot be read are left out. */
 export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
   const { items } = await unlessAborted(client.resource(pods).list(), timeoutSignal(listTimeoutMs));
-  const wanted = wantedLogs(items);
-  const files: RecordedFile[] = [];
-  const readNext = async (): Promise<void> => {
-    for (let next = wanted.shift(); next !== undefined; next = wanted.shift()) {
-      const text = await client
-        .request<unknown>('GET', next.url, undefined, timeoutSignal(timeoutMs))
-        .catch(() => undefined);
-      if (typeof text !== 'string' || text === '') continue;
-      files.push({ path: next.path, content: lastPart(Buffer.from(text), containerBytesMax) });
-    }
-  };
-  await Promise.all(Array.from({ length: concurrency }, readNext));
-  return files;
+  const files = await pLimit(concurrency).map(wantedLogs(items), async ({ path, url }) => {
+    const text = await client.request<unknown>('GET', url, undefined, timeoutSignal(timeoutMs)).catch(() => undefined);
+    return typeof text !== 'string' || text === ''
+      ? []
+      : [{ path, content: lastPart(Buffer.from(text), containerBytesMax) }];
+  });
+  return files.flat();
 }

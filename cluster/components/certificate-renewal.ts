@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { messageOf } from '../../base/user-error.ts';
+import { PeriodicTask } from '../../base/time/periodic-task.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { noteStarted } from '../members/lost-replicas.ts';
@@ -15,18 +15,14 @@ const pauseMsMax = 3_600_000;
 const dueIn = (layout: Layout): string[] => dueCertificates(layout, layout, true);
 
 async function renew({ dataDir }: Layout, log: Log, isForced: boolean): Promise<void> {
-  try {
-    if (!isForced && dueIn(loadState(dataDir)).length === 0) return;
-    const change = async (now: Layout): Promise<void> => {
-      noteStarted(now); // a command may have started a replica and died before it recorded the start
-      const renewed = await ensurePki(now, true, dueIn(now));
-      renewKubeconfigs(now); // even if `renewed` is empty: another command may have renewed the certificates
-      if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');
-    };
-    await changeCluster(dataDir, change, (line) => log.info({}, line));
-  } catch (error) {
-    log.warn({ error: messageOf(error) }, 'could not check or renew the certificates; trying again');
-  }
+  if (!isForced && dueIn(loadState(dataDir)).length === 0) return;
+  const change = async (now: Layout): Promise<void> => {
+    noteStarted(now); // a command may have started a replica and died before it recorded the start
+    const renewed = await ensurePki(now, true, dueIn(now));
+    renewKubeconfigs(now); // even if `renewed` is empty: another command may have renewed the certificates
+    if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');
+  };
+  await changeCluster(dataDir, change, (line) => log.info({}, line));
 }
 
 /**
@@ -34,15 +30,10 @@ async function renew({ dataDir }: Layout, log: Log, isForced: boolean): Promise<
  * balancer.
  */
 export function certificateRenewal(layout: Layout, log: Log): Part {
-  let renewing: Promise<void> | undefined;
   let checks = 0;
-  const cancel = systemClock.every(certificateCheckMs, () => {
-    const isForced = ++checks % (pauseMsMax / certificateCheckMs) === 0;
-    renewing ??= renew(layout, log, isForced).finally(() => (renewing = undefined));
-  });
-  const stop = async (): Promise<void> => {
-    cancel();
-    await renewing;
-  };
-  return { name: 'renewal of the certificates', stop };
+  const task = new PeriodicTask(
+    { clock: systemClock, log, periodMs: certificateCheckMs, what: 'check or renew the certificates' },
+    () => renew(layout, log, ++checks % (pauseMsMax / certificateCheckMs) === 0),
+  ).schedule();
+  return { name: 'renewal of the certificates', stop: () => task.stop() };
 }

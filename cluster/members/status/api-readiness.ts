@@ -1,6 +1,7 @@
 import { Agent, request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
+import { memoized } from '../../../base/memoized.ts';
 import { limitTime } from '../../../base/time/timeout.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { readPkiFile } from '../../state/pki/pem-files.ts';
@@ -12,15 +13,10 @@ export const askTimeoutMs = 3000;
  * HTTP agents shared by repeated readiness checks. Without them, each check would cost a TLS handshake and read the CA
  * certificate, which takes CPU time from the components that are starting.
  */
-const agents = new Map<string, Agent>();
-
-function agentFor(ca: string): Agent {
-  const known = agents.get(ca);
-  if (known !== undefined) return known;
-  const agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca }) });
-  agents.set(ca, agent);
-  return agent;
-}
+const agentFor = memoized(
+  Infinity,
+  (ca: string) => new Agent({ keepAlive: true, secureContext: createSecureContext({ ca }) }),
+);
 
 export const cannotReadStore = 'not ready, because it cannot read from the store';
 

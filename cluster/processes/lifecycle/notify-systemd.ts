@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/user-error.ts';
 
@@ -30,11 +31,10 @@ async function sendFromHere(path: string, text: string): Promise<void> {
 }
 
 /** The fallback: runs systemd-notify. Needed for abstract sockets, and where node-unix-socket has no binary. */
-const sendByTool = (path: string, text: string): Promise<void> =>
-  new Promise((resolve, reject) => {
-    const options = { env: { ...process.env, NOTIFY_SOCKET: path }, timeout: 10_000 };
-    execFile('systemd-notify', [`--pid=${process.pid}`, text], options, (error) => (error ? reject(error) : resolve()));
-  });
+function sendByTool(path: string, text: string): Promise<unknown> {
+  const options = { env: { ...process.env, NOTIFY_SOCKET: path }, timeout: 10_000 };
+  return promisify(execFile)('systemd-notify', [`--pid=${process.pid}`, text], options);
+}
 
 /** Tells systemd that this process is ready, if a unit of `Type=notify` started it. */
 export async function notifyReady(log: Pick<Log, 'warn'>, path = takeNotifySocket()): Promise<void> {
