@@ -130,19 +130,15 @@ async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
 export const loadNode = (): Promise<unknown> =>
   Promise.all([import('./node.ts'), import('../../node/kubelet/kubelet.ts')]);
 
-async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promise<void> {
+async function runNode(layout: Layout, node: NodePlace, inNode: boolean, log: Log): Promise<void> {
   restoreCaCerts();
-  const log = createLog(node.name);
-  exitOnUncaughtError(log);
   const { startNode } = await import('./node.ts');
   const { parts, podsEndMs } = await startNode(layout, node, inNode, log);
   const guard = folderGuard(layout, inNode ? node : undefined);
   await runUntilSignal([guard, startLogRotation(layout, node.name, log), ...parts], log, podsEndMs);
 }
 
-async function runBalancer(layout: Layout): Promise<void> {
-  const log = createLog('front');
-  exitOnUncaughtError(log);
+async function runBalancer(layout: Layout, log: Log): Promise<void> {
   const { startBalancer } = await import('../balancer/balancer.ts');
   const names = await namesPort(layout, log);
   const latest = latestLayout(layout);
@@ -180,17 +176,13 @@ async function runBalancer(layout: Layout): Promise<void> {
   await runUntilSignal(parts, log);
 }
 
-async function runLink(layout: Layout): Promise<void> {
-  const log = createLog(linkName);
-  exitOnUncaughtError(log);
+async function runLink(layout: Layout, log: Log): Promise<void> {
   const { startLink } = await import('../machines/start-link.ts');
   const guards = [folderGuard(layout), startLogRotation(layout, linkName, log), ...restarter(layout, linkName, log)];
   await runUntilSignal([...guards, ...(await startLink(layout, log))], log);
 }
 
-async function runManyNodes(layout: Layout): Promise<void> {
-  const log = createLog(fleetName);
-  exitOnUncaughtError(log);
+async function runManyNodes(layout: Layout, log: Log): Promise<void> {
   const { runFleet } = await import('./fleet.ts');
   await runUntilSignal(
     [folderGuard(layout), startLogRotation(layout, fleetName, log), ...(await runFleet(layout, log))],
@@ -198,11 +190,9 @@ async function runManyNodes(layout: Layout): Promise<void> {
   );
 }
 
-async function runReplica(layout: Layout, name: string, readFlags: FlagReader): Promise<void> {
+async function runReplica(layout: Layout, name: string, readFlags: FlagReader, log: Log): Promise<void> {
   const replica = layout.replicas.find((r) => r.name === name);
   if (replica === undefined) throw new UserError(`unknown component ${name}`);
-  const log = createLog(name);
-  exitOnUncaughtError(log);
   growHeapSlowly();
   releaseMemoryWhenIdle();
   const { startReplica } = await import('./replica.ts');
@@ -242,13 +232,15 @@ export async function runLocalComponent(
   installClockFault();
   const layout = loadState(dataDir);
   setStderrPath(logFileOf(layout, name));
+  const log = createLog(name);
+  exitOnUncaughtError(log);
   const node = layout.nodes.find((n) => n.name === name);
   try {
-    if (name === 'front') await runBalancer(layout);
-    else if (name === linkName) await runLink(layout);
-    else if (name === fleetName) await runManyNodes(layout);
-    else if (node !== undefined) await runNode(layout, node, inNode);
-    else await runReplica(layout, name, readFlags);
+    if (name === 'front') await runBalancer(layout, log);
+    else if (name === linkName) await runLink(layout, log);
+    else if (name === fleetName) await runManyNodes(layout, log);
+    else if (node !== undefined) await runNode(layout, node, inNode, log);
+    else await runReplica(layout, name, readFlags, log);
   } catch (error) {
     if (error instanceof UserError) throw error;
     const why = onMachine(machineErrorText(error) ?? messageOf(error));

@@ -61,12 +61,10 @@ export async function runUntilSignal(parts: readonly Part[], log: Log, moreMs = 
 
 /** Logs unhandled errors and ends the process, because its state is unknown after them. */
 export function exitOnUncaughtError(log: Log): void {
-  process.on('uncaughtException', (error) => {
-    log.error({ error: error.stack ?? error.message }, 'uncaught exception');
+  const exit = (error: unknown, message: string): void => {
+    log.error({ error: (error instanceof Error && error.stack) || messageOf(error) }, message);
     systemClock.after(100, () => process.exit(1));
-  });
-  process.on('unhandledRejection', (reason) => {
-    log.error({ error: reason instanceof Error ? reason.stack : String(reason) }, 'unhandled rejection');
-    systemClock.after(100, () => process.exit(1));
-  });
+  };
+  process.on('uncaughtException', (error) => exit(error, 'uncaught exception'));
+  process.on('unhandledRejection', (reason) => exit(reason, 'unhandled rejection'));
 }
