@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import t from 'tap';
-import type { ReplicaStatus } from '../../cluster/cluster.ts';
-import { damageLines } from './status-text.ts';
+import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
+import { damageLines, statusText } from './status-text.ts';
 
 /** Each argument describes a replica: undefined if it is undamaged, null if it heals itself, or its repair command. */
 const linesFor = (...repairs: (string | null | undefined)[]): string[] =>
@@ -30,5 +30,16 @@ void t.test('damageLines announces automatic healing only for replicas that need
     'replica-2 is damaged: a bad log',
     'Healing is impossible without a majority of intact replicas. Bring the data back, or run `kuorum recover`',
   ]);
+  t.end();
+});
+
+void t.test('statusText lists the stopped components, unless this machine was removed', (t) => {
+  const textFor = (losses: string): string => {
+    const front = { name: 'balancer', state: 'stopped', stopReason: 'it was killed', pid: null, residentBytes: null };
+    const empty = { replicas: [], nodes: [], pulls: [], leaders: null, serviceUrl: null };
+    return statusText({ name: 'test', front, losses, ...empty } as unknown as ClusterStatus);
+  };
+  t.match(textFor('This machine cannot tell if the cluster serves, because no answer comes from a, b.'), /was killed/);
+  t.notMatch(textFor('This machine was removed from the cluster.'), /was killed/);
   t.end();
 });

@@ -77,7 +77,8 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
     ({ name }) => !elsewhere.includes(name),
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
-  const isRemoved = losses?.startsWith('This machine') === true;
+  // a machine that was removed or split off must stay down, and `losses` says why
+  const isRemoved = /^This machine (?!cannot tell)/.test(losses ?? '');
   if (stopped.length === 0 || isRemoved) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // skip replicas that need a repair: `damageLines` prints the advice for them
