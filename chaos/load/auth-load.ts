@@ -46,7 +46,6 @@ export class AuthLoadClient {
   readonly #random: Random;
   readonly #clients: readonly StoreClient[];
   #token: string | undefined;
-  #stopped = false;
 
   constructor(cluster: LoadedCluster, random: Random) {
     this.#cluster = cluster;
@@ -54,17 +53,13 @@ export class AuthLoadClient {
     this.#clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
   }
 
-  async run(): Promise<void> {
-    for (let round = 1; !this.#stopped; round++) {
+  async run(stopping: AbortSignal): Promise<void> {
+    for (let round = 1; !stopping.aborted; round++) {
       // if a change of permissions fails during a fault, the permissions are unknown, so abandon the round
       await this.#round(`auth/${round}`).catch(() => {});
       await sleep(roundPauseMs);
     }
     for (const client of this.#clients) client.close();
-  }
-
-  stop(): void {
-    this.#stopped = true;
   }
 
   /** Checks at the end that all members have the same users and roles, and that authentication is still on. */

@@ -15,8 +15,6 @@ export interface LoadContext {
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;
-  /** aborts when the load stops, to cut short a client's pause between two calls */
-  readonly stopping?: AbortSignal;
 }
 
 const callTimeoutMs = 2000;
@@ -87,7 +85,6 @@ export class EtcdLoadClient {
   readonly #home: number;
   /** for each replica, the time until which the client avoids it */
   readonly #avoidUntilMs: number[];
-  #stopped = false;
 
   /** `periodMs` is the mean pause between two calls. */
   constructor(context: LoadContext, number: number, periodMs: number) {
@@ -100,17 +97,17 @@ export class EtcdLoadClient {
     this.#periodMs = periodMs;
   }
 
-  async run(): Promise<void> {
-    const { random, stopping } = this.#context;
-    while (!this.#stopped) {
+  async run(stopping: AbortSignal): Promise<void> {
+    const { random } = this.#context;
+    while (!stopping.aborted) {
       const answered = await this.once(drawRequest(random, this.#memory));
       await pause(answered ? this.#periodMs * 2 * random.next() : pauseAfterFailureMs, stopping);
     }
-    for (const client of this.#clients) client.close();
+    this.close();
   }
 
-  stop(): void {
-    this.#stopped = true;
+  close(): void {
+    for (const client of this.#clients) client.close();
   }
 
   /**

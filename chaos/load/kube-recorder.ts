@@ -1,4 +1,3 @@
-import { sleep } from '../../base/clock.ts';
 import type { KubeHistory, KubeIncrement, KubeRead, KubeWatchLog, KubeWrite } from './kube-history.ts';
 import type { Activity } from './activity.ts';
 import type { RestAnswer, RestClient } from '../../client/rest-client.ts';
@@ -114,16 +113,6 @@ export class KubeRecorder {
       this.reads.push(number === undefined ? read : { ...read, number });
     }
     return true;
-  }
-
-  /** Repeats `action` until it returns a value or `isOver` is true. */
-  static async until<T>(action: () => Promise<T | undefined>, isOver: () => boolean): Promise<T | undefined> {
-    while (!isOver()) {
-      const result = await action();
-      if (result !== undefined) return result;
-      await sleep(50);
-    }
-    return undefined;
   }
 }
 

@@ -2,7 +2,7 @@ import { sleep } from '../../base/clock.ts';
 import type { KubeEvent } from './kube-history.ts';
 import { collection, viewOf } from './kube-recorder.ts';
 import { RestClient, WatchRefusal } from '../../client/rest-client.ts';
-import type { KubeLoadClient, KubeLoadContext } from './kube-writers.ts';
+import type { KubeLoadContext } from './kube-writers.ts';
 
 interface WireEvent {
   readonly type: string;
@@ -22,7 +22,7 @@ const connectionSeconds = 4;
  * Watches the ConfigMaps that the load generator writes. If its connection ends, it resumes from the last version that
  * it has seen.
  */
-export class KubeWatcher implements KubeLoadClient {
+export class KubeWatcher {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;
   readonly #name: string;
@@ -57,9 +57,13 @@ export class KubeWatcher implements KubeLoadClient {
       }
     }
     await this.#rest.close();
-    const { name, startVersion } = { name: this.#name, startVersion: this.#startVersion };
-    const log = { name, startVersion, events: this.#events, gaps: this.#gaps, syncedVersion: this.#version };
-    recorder.watches.push(log);
+    recorder.watches.push({
+      name: this.#name,
+      startVersion: this.#startVersion,
+      events: this.#events,
+      gaps: this.#gaps,
+      syncedVersion: this.#version,
+    });
   }
 
   stop(): void {
@@ -85,12 +89,9 @@ export class KubeWatcher implements KubeLoadClient {
   #onEvent({ type, object }: WireEvent): void {
     if (type === 'ERROR') throw new WatchRefusal(object.code ?? 0, object.message ?? '');
     const version = Number(object.metadata?.resourceVersion ?? 0);
-    if (type === 'BOOKMARK') {
-      this.#version = Math.max(this.#version, version);
-      return;
-    }
-    const view = viewOf(object);
     this.#version = Math.max(this.#version, version);
+    if (type === 'BOOKMARK') return;
+    const view = viewOf(object);
     const kind = type as KubeEvent['type'];
     const endMs = this.#context.recorder.activity.nowMs();
     this.#events.push({ type: kind, endMs, object: view.name, number: view.number, resourceVersion: version });

@@ -10,15 +10,10 @@ export interface KubeLoadContext {
   readonly random: Random;
   /** the mean pause between two calls of a client */
   readonly periodMs: number;
-  /** aborts when the load stops, which cuts short the pause between calls */
+  /** aborts when the clients must stop */
   readonly stopping: AbortSignal;
   /** all object names that the writers have used so far */
   readonly names: Set<string>;
-}
-
-export interface KubeLoadClient {
-  run(): Promise<void>;
-  stop(): void;
 }
 
 const objectsPerWriter = 4;
@@ -31,13 +26,12 @@ interface Owned {
 }
 
 /** Creates, updates and deletes its own objects. Each update or delete is conditional on the last seen version. */
-export class ObjectWriter implements KubeLoadClient {
+export class ObjectWriter {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;
   readonly #writer: number;
   readonly #objects: Owned[] = [];
   #names = 0;
-  #stopped = false;
 
   constructor(context: KubeLoadContext, writer: number) {
     this.#context = context;
@@ -47,17 +41,13 @@ export class ObjectWriter implements KubeLoadClient {
   }
 
   async run(): Promise<void> {
-    const { random, periodMs } = this.#context;
-    while (!this.#stopped) {
+    const { random, periodMs, stopping } = this.#context;
+    while (!stopping.aborted) {
       const index = random.below(this.#objects.length);
       await this.#step(index);
-      await pause(periodMs * 2 * random.next(), this.#context.stopping);
+      await pause(periodMs * 2 * random.next(), stopping);
     }
     await this.#rest.close();
-  }
-
-  stop(): void {
-    this.#stopped = true;
   }
 
   #newObject(): Owned {
@@ -129,62 +119,31 @@ export class ObjectWriter implements KubeLoadClient {
 }
 
 /** Increments shared counters. Each write is conditional on the version of the preceding read. */
-export class CounterClient implements KubeLoadClient {
-  readonly #context: KubeLoadContext;
-  readonly #rest: RestClient;
-  readonly #counters: readonly string[];
-  #stopped = false;
-
-  constructor(context: KubeLoadContext, counters: readonly string[]) {
-    this.#context = context;
-    this.#rest = RestClient.of(context.kubeconfig);
-    this.#counters = counters;
-  }
-
-  async run(): Promise<void> {
-    const { random, periodMs, recorder } = this.#context;
-    while (!this.#stopped) {
-      const counter = this.#counters[random.below(this.#counters.length)]!;
-      const path = `${collection}/${counter}`;
-      const read = await recorder.ask(this.#rest, 'GET', path);
-      if (read?.status === 200) {
-        const { number, resourceVersion } = viewOf(read.json);
-        const to = number + 1;
-        const answer = await recorder.ask(this.#rest, 'PUT', path, configMap(counter, to, resourceVersion));
-        recorder.increments.push({ counter, to, outcome: outcomeOf(answer) });
-      }
-      await pause(periodMs * 2 * random.next(), this.#context.stopping);
+export async function incrementCounters(context: KubeLoadContext, counters: readonly string[]): Promise<void> {
+  const { kubeconfig, random, periodMs, recorder, stopping } = context;
+  const rest = RestClient.of(kubeconfig);
+  while (!stopping.aborted) {
+    const counter = counters[random.below(counters.length)]!;
+    const path = `${collection}/${counter}`;
+    const read = await recorder.ask(rest, 'GET', path);
+    if (read?.status === 200) {
+      const { number, resourceVersion } = viewOf(read.json);
+      const to = number + 1;
+      const answer = await recorder.ask(rest, 'PUT', path, configMap(counter, to, resourceVersion));
+      recorder.increments.push({ counter, to, outcome: outcomeOf(answer) });
     }
-    await this.#rest.close();
+    await pause(periodMs * 2 * random.next(), stopping);
   }
-
-  stop(): void {
-    this.#stopped = true;
-  }
+  await rest.close();
 }
 
 /** Lists all objects from time to time. */
-export class Lister implements KubeLoadClient {
-  readonly #context: KubeLoadContext;
-  readonly #rest: RestClient;
-  #stopped = false;
-
-  constructor(context: KubeLoadContext) {
-    this.#context = context;
-    this.#rest = RestClient.of(context.kubeconfig);
+export async function listObjects({ kubeconfig, recorder, names, periodMs, stopping }: KubeLoadContext): Promise<void> {
+  const rest = RestClient.of(kubeconfig);
+  while (!stopping.aborted) {
+    // record only the objects with the newest names, because most older ones no longer change
+    await recorder.list(rest, [...names].slice(-3 * objectsPerWriter));
+    await pause(periodMs * 8, stopping);
   }
-
-  async run(): Promise<void> {
-    const { recorder, names, periodMs } = this.#context;
-    while (!this.#stopped) {
-      // record only the objects with the newest names, because most older ones no longer change
-      await recorder.list(this.#rest, [...names].slice(-3 * objectsPerWriter));
-      await pause(periodMs * 8, this.#context.stopping);
-    }
-    await this.#rest.close();
-  }
-
-  stop(): void {
-    this.#stopped = true;
-  }
+  await rest.close();
 }

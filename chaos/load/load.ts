@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { Activity } from './activity.ts';
@@ -10,7 +11,7 @@ import { EtcdLoadClient } from './etcd-load.ts';
 import { collection, configMap, KubeRecorder, namespace, viewOf } from './kube-recorder.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { KubeWatcher } from './kube-watcher.ts';
-import { CounterClient, Lister, ObjectWriter, type KubeLoadClient, type KubeLoadContext } from './kube-writers.ts';
+import { ObjectWriter, type KubeLoadContext, incrementCounters, listObjects } from './kube-writers.ts';
 import { Recorder } from './recorder.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { TruthWatch } from './truth-watch.ts';
@@ -30,19 +31,8 @@ export interface LoadOptions {
 const etcdWatchers = 3;
 const counters = ['counter-1', 'counter-2'];
 const settleMs = 60_000;
+const retryMs = 50;
 const prepareTimeoutMs = 60_000;
-
-interface Running {
-  readonly client: { stop(): void };
-  readonly ended: Promise<void>;
-}
-
-const begin = (client: { run(): Promise<void>; stop(): void }): Running => ({ client, ended: client.run() });
-
-async function end(running: readonly Running[]): Promise<void> {
-  for (const { client } of running) client.stop();
-  await Promise.all(running.map(({ ended }) => ended));
-}
 
 /** All clients of a chaos run, and the recorders of their requests and responses. */
 export class Load {
@@ -53,10 +43,10 @@ export class Load {
   readonly auth: AuthLoadClient | undefined;
   readonly #options: LoadOptions;
   readonly #names = new Set<string>();
-  readonly #running: Running[] = [];
+  readonly #running: Promise<void>[] = [];
   readonly #stopping = new AbortController();
   /** the watch clients. They keep running after the other clients stop, until they have seen the last write */
-  readonly #watching: Running[] = [];
+  readonly #watching: Promise<void>[] = [];
   #etcdWatchers: WatchLoadClient[] = [];
   #watchers: KubeWatcher[] = [];
 
@@ -64,7 +54,7 @@ export class Load {
     this.#options = options;
     setMaxListeners(0, this.#stopping.signal);
     this.truth = new TruthWatch(options.cluster, fromRevision, () => this.recorder.now());
-    this.#watching.push(begin(this.truth));
+    this.#watching.push(this.truth.run());
     this.auth = options.auth ? new AuthLoadClient(options.cluster, options.random) : undefined;
   }
 
@@ -84,17 +74,12 @@ export class Load {
 
   #startEtcd(): void {
     const { cluster, random, clients, periodMs } = this.#options;
-    const context = {
-      cluster,
-      recorder: this.recorder,
-      activity: this.activity,
-      random,
-      stopping: this.#stopping.signal,
-    };
-    for (let n = 1; n <= clients; n++) this.#running.push(begin(new EtcdLoadClient(context, n, periodMs)));
-    if (this.auth !== undefined) this.#running.push(begin(this.auth));
+    const context = { cluster, recorder: this.recorder, activity: this.activity, random };
+    const stopping = this.#stopping.signal;
+    for (let n = 1; n <= clients; n++) this.#running.push(new EtcdLoadClient(context, n, periodMs).run(stopping));
+    if (this.auth !== undefined) this.#running.push(this.auth.run(stopping));
     this.#etcdWatchers = Array.from({ length: etcdWatchers }, (_, i) => new WatchLoadClient(context, clients + i + 1));
-    this.#watching.push(...this.#etcdWatchers.map(begin));
+    this.#watching.push(...this.#etcdWatchers.map((watcher) => watcher.run()));
   }
 
   /** Creates the namespace and the counters. Returns the resourceVersion at which watches begin. */
@@ -131,16 +116,15 @@ export class Load {
       stopping: this.#stopping.signal,
       names: this.#names,
     };
-    const clients: KubeLoadClient[] = [
-      new ObjectWriter(context, 1),
-      new ObjectWriter(context, 2),
-      new CounterClient(context, counters),
-      new CounterClient(context, counters),
-      new Lister(context),
-    ];
-    this.#running.push(...clients.map(begin));
+    this.#running.push(
+      new ObjectWriter(context, 1).run(),
+      new ObjectWriter(context, 2).run(),
+      incrementCounters(context, counters),
+      incrementCounters(context, counters),
+      listObjects(context),
+    );
     this.#watchers = ['watcher 1', 'watcher 2'].map((name) => new KubeWatcher(context, name, version));
-    this.#watching.push(...this.#watchers.map(begin));
+    this.#watching.push(...this.#watchers.map((watcher) => watcher.run()));
   }
 
   /**
@@ -149,16 +133,17 @@ export class Load {
    */
   async finish(): Promise<string[]> {
     this.#stopping.abort();
-    await end(this.#running);
+    await Promise.all(this.#running);
     const problems = [...(await this.#finishEtcd()), ...(await this.#finishKube())];
-    await end(this.#watching);
+    await this.abandon();
     return problems;
   }
 
-  /** Ends all clients at once, because the run was aborted. */
+  /** Stops all clients and watchers at once, without the final checks. */
   async abandon(): Promise<void> {
     this.#stopping.abort();
-    await end([...this.#running, ...this.#watching]);
+    for (const watcher of [this.truth, ...this.#etcdWatchers, ...this.#watchers]) watcher.stop();
+    await Promise.all([...this.#running, ...this.#watching]);
   }
 
   async #finishEtcd(): Promise<string[]> {
@@ -168,10 +153,9 @@ export class Load {
     const deadline = performance.now() + settleMs;
     const isOver = (): boolean => performance.now() > deadline;
     const put = { kind: 'put', key: `${prefix}end`, value: 'end' } as const;
-    const written = await KubeRecorder.until(async () => ((await last.once(put)) ? true : undefined), isOver);
-    last.stop();
-    await last.run();
-    if (written !== true) return ['the final write to the etcd API did not succeed'];
+    const isWritten = await pollUntil(() => last.once(put), settleMs, retryMs);
+    last.close();
+    if (!isWritten) return ['the final write to the etcd API did not succeed'];
     const end = this.recorder.operations.at(-1)!.outcome;
     const revision = end.status === 'ok' ? end.response.revision : 0;
     while (this.truth.lastRevision < revision && !isOver()) await sleep(20);
@@ -185,27 +169,26 @@ export class Load {
     const rest = RestClient.of(this.#options.cluster.layout.kubeconfig);
     const deadline = performance.now() + settleMs;
     const isOver = (): boolean => performance.now() > deadline;
+    const retry = (attempt: () => Promise<boolean>) => pollUntil(attempt, deadline - performance.now(), retryMs);
     const problems: string[] = [];
     for (const counter of counters) {
-      const view = await KubeRecorder.until(async () => {
+      const isRead = await retry(async () => {
         const answer = await this.kube.ask(rest, 'GET', `${collection}/${counter}`);
-        return answer?.status === 200 ? viewOf(answer.json) : undefined;
-      }, isOver);
-      if (view === undefined) problems.push(`${counter} could not be read at the end`);
-      else this.kube.counters[counter] = view.number;
-    }
-    const listed = async (): Promise<true | undefined> =>
-      (await this.kube.list(rest, this.#names)) ? true : undefined;
-    if ((await KubeRecorder.until(listed, isOver)) === undefined) problems.push('the final list did not succeed');
-    const marked = await KubeRecorder.until(async () => {
-      const answer = await this.kube.ask(rest, 'POST', collection, {
-        ...configMap('', 1),
-        metadata: { generateName: 'end-' },
+        if (answer?.status === 200) this.kube.counters[counter] = viewOf(answer.json).number;
+        return answer?.status === 200;
       });
-      return answer?.status === 201 ? viewOf(answer.json).resourceVersion : undefined;
-    }, isOver);
+      if (!isRead) problems.push(`${counter} could not be read at the end`);
+    }
+    if (!(await retry(() => this.kube.list(rest, this.#names)))) problems.push('the final list did not succeed');
+    const marker = { ...configMap('', 1), metadata: { generateName: 'end-' } };
+    let marked = 0;
+    const isMarked = await retry(async () => {
+      const answer = await this.kube.ask(rest, 'POST', collection, marker);
+      if (answer?.status === 201) marked = viewOf(answer.json).resourceVersion;
+      return answer?.status === 201;
+    });
     await rest.close();
-    if (marked === undefined) return [...problems, 'the final write to the Kubernetes API did not succeed'];
+    if (!isMarked) return [...problems, 'the final write to the Kubernetes API did not succeed'];
     while (this.#watchers.some((watcher) => watcher.version < marked) && !isOver()) await sleep(20);
     for (const watcher of this.#watchers) {
       if (watcher.version >= marked) continue;
