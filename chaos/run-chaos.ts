@@ -13,7 +13,8 @@ import { followReadiness } from './cluster/follow-readiness.ts';
 import { prepare } from './parts/prepare.ts';
 import { FaultRunner } from './faults/fault-runner.ts';
 import type { FaultRecord } from './faults/fault-record.ts';
-import { ClientLoad, plainViolation, type ClientOptions } from './parts/client-load.ts';
+import { violation } from './judge/violation.ts';
+import { ClientLoad, type ClientOptions } from './parts/client-load.ts';
 import { startCommand } from './parts/command-load.ts';
 import { WebLoad } from './load/web-load.ts';
 import { checkOf, type Check, type ChaosResult } from './report/run-result.ts';
@@ -234,7 +235,7 @@ export async function runChaos(options: ChaosOptions, cluster: ChaosCluster): Pr
     ...ending,
     ...(figures && {
       ...figures,
-      violations: [...figures.violations, ...(left ?? []).map(plainViolation('Leftovers'))],
+      violations: [...figures.violations, ...(left ?? []).map((text) => violation('Leftovers', text))],
     }),
   };
   return { result, history: chaos.clients?.history };

@@ -3,8 +3,7 @@ import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { Violation } from '../../check/index.ts';
 import { Sightings } from '../../check/sightings.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '../load/kube-history.ts';
-
-const violation = (checker: string, text: string): Violation => ({ checker, text, operations: [] });
+import { violation } from './violation.ts';
 
 /** The writes to one object. Its one client sends them in turn, so their numbers and times increase together. */
 interface ObjectWrites {

@@ -5,6 +5,7 @@ import { unitsPerSecond } from '../load/recorder.ts';
 import type { RunResult } from '../report/run-result.ts';
 import { checkKubeHistory } from './check-kube.ts';
 import { Projection } from './projection.ts';
+import { violation } from './violation.ts';
 
 /** Above this many operations, skip the slow linearizability search. It just cross-checks the revision-based check. */
 const searchOperationsMax = 2000;
@@ -32,7 +33,7 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
   });
   const { violations, stats } = checkHistory(history, { searchOperationsMax });
   const kubeViolations = checkKubeHistory(kube.history);
-  const truthViolations = truth.problems.map((text): Violation => ({ checker: 'TruthWatch', text, operations: [] }));
+  const truthViolations = truth.problems.map((text) => violation('TruthWatch', text));
   return {
     violations: [...violations, ...truthViolations, ...kubeViolations],
     history,

@@ -4,10 +4,12 @@ import type { Violation } from '../../check/index.ts';
 import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
 import { grouped } from '../../base/grouped.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from '../load/draw-request.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { openWatch } from '../load/watch-stream.ts';
+import { violation } from './violation.ts';
 
 const convergeMs = 30_000;
 const readMs = 20_000;
@@ -28,7 +30,7 @@ export async function memberStates(cluster: LoadedCluster): Promise<{ states: Me
         if (revisions.size === 1) return { states, problems: [] };
         problem = states.map(({ member, revision }) => `${member} at ${revision}`).join(', ');
       } catch (error) {
-        problem = error instanceof Error ? error.message : String(error);
+        problem = messageOf(error);
       }
       await sleep(100);
     }
@@ -91,7 +93,7 @@ export async function checkMemberHistories(
   const from = Math.max(compactRevision + 1, truth[0]?.revision ?? 0);
   const expected = truth.filter(({ revision }) => revision >= from);
   const violations: Violation[] = [];
-  const add = (text: string): void => void violations.push({ checker: 'MemberHistory', text, operations: [] });
+  const add = (text: string): void => void violations.push(violation('MemberHistory', text));
   for (const replica of cluster.layout.replicas) {
     if (expected.length === 0) break;
     const client = new StoreClient(cluster.layout, replica);
@@ -107,7 +109,7 @@ export async function checkMemberHistories(
           add(`${replica.name} has revision ${revision}, which no watch delivered`);
       }
     } catch (error) {
-      add(`cannot read the history of ${replica.name}: ${error instanceof Error ? error.message : String(error)}`);
+      add(`cannot read the history of ${replica.name}: ${messageOf(error)}`);
     } finally {
       client.close();
     }

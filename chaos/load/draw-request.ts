@@ -24,7 +24,7 @@ export const newMemory = (client: number): Memory => ({
   writes: 0,
 });
 
-const keyOf = (random: Random): Key => `${prefix}k${String(random.below(keyCount)).padStart(2, '0')}`;
+export const drawKey = (random: Random): Key => `${prefix}k${String(random.below(keyCount)).padStart(2, '0')}`;
 /** Returns a value that is unique in the run and identifies its writer. */
 const newValue = (memory: Memory): string => `c${memory.client}-${++memory.writes}`;
 
@@ -41,8 +41,8 @@ function drawCompare(random: Random, memory: Memory, key: Key): Compare {
 }
 
 function drawTxn(random: Random, memory: Memory): TxnRequest {
-  const a = keyOf(random);
-  const b = keyOf(random);
+  const a = drawKey(random);
+  const b = drawKey(random);
   const put = { kind: 'put', key: a, value: newValue(memory), prevKv: random.below(3) === 0 } as const;
   const second = random.below(3);
   return {
@@ -83,14 +83,14 @@ function drawLease(random: Random, memory: Memory): Request {
 
 type Draw = (random: Random, memory: Memory) => Request;
 const mix: readonly (readonly [weight: number, draw: Draw])[] = [
-  [30, (random, memory) => ({ kind: 'put', key: keyOf(random), value: newValue(memory) })],
-  [4, (random, memory) => ({ kind: 'put', key: keyOf(random), value: newValue(memory), prevKv: true })],
-  [6, (random, memory) => ({ kind: 'put', key: keyOf(random), value: newValue(memory), lease: memory.lease })],
-  [18, (random) => ({ kind: 'range', key: keyOf(random) })],
-  [5, (random) => ({ kind: 'range', key: keyOf(random), serializable: true })],
+  [30, (random, memory) => ({ kind: 'put', key: drawKey(random), value: newValue(memory) })],
+  [4, (random, memory) => ({ kind: 'put', key: drawKey(random), value: newValue(memory), prevKv: true })],
+  [6, (random, memory) => ({ kind: 'put', key: drawKey(random), value: newValue(memory), lease: memory.lease })],
+  [18, (random) => ({ kind: 'range', key: drawKey(random) })],
+  [5, (random) => ({ kind: 'range', key: drawKey(random), serializable: true })],
   [8, drawRange],
   [16, drawTxn],
-  [6, (random) => ({ kind: 'delete', key: keyOf(random), prevKv: random.below(2) === 0 })],
+  [6, (random) => ({ kind: 'delete', key: drawKey(random), prevKv: random.below(2) === 0 })],
   [1, () => ({ kind: 'delete', key: `${prefix}k0`, rangeEnd: `${prefix}k1` })],
   [6, drawLease],
 ];

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/message-of.ts';
 import type { KubeHistory, KubeIncrement, KubeRead, KubeWatchLog, KubeWrite } from './kube-history.ts';
 import type { Activity } from './activity.ts';
 import type { RestAnswer, RestClient } from '../../client/rest-client.ts';
@@ -75,7 +76,7 @@ export class KubeRecorder {
         answer = undefined;
       }
     } catch (error) {
-      reason = error instanceof Error ? error.message : String(error);
+      reason = messageOf(error);
     }
     this.activity.add('kubernetes', startMs, answer !== undefined, method !== 'GET');
     if (answer === undefined) this.activity.error('kubernetes', reason);

@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import type { Watch, WatchRequest } from '../../check/history.ts';
-import { prefix, prefixEnd } from './draw-request.ts';
+import { prefix, prefixEnd, drawKey } from './draw-request.ts';
 import type { LoadContext } from './etcd-load.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { openWatch, type OpenWatch } from './watch-stream.ts';
@@ -15,7 +15,7 @@ const askEveryMs = 200;
 function drawWatch(random: Random, seen: number): WatchRequest {
   const one = random.below(3) === 0;
   return {
-    key: one ? `${prefix}k${String(random.below(24)).padStart(2, '0')}` : prefix,
+    key: one ? drawKey(random) : prefix,
     ...(!one && { rangeEnd: prefixEnd }),
     ...(seen > 50 && random.below(2) === 0 && { startRevision: seen - random.below(50) }),
     ...(random.below(3) === 0 && { prevKv: true }),

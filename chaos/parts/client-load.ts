@@ -5,6 +5,7 @@ import { checkRun } from '../judge/check-run.ts';
 import { checkMemberHistories, memberStates } from '../judge/member-histories.ts';
 import { checkNodeRules } from '../judge/node-rules.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
+import { violation } from '../judge/violation.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from '../report/availability.ts';
 import { checkOf, type Check, type ClientFigures } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
@@ -15,10 +16,6 @@ import type { WebLoad } from '../load/web-load.ts';
 export type ClientOptions = Pick<LoadOptions, 'clients' | 'periodMs' | 'auth'>;
 
 const errorsMax = 20;
-
-export const plainViolation =
-  (checker: string) =>
-  (text: string): Violation => ({ checker, text, operations: [] });
 
 /** Generates load with the built-in clients, and checks that the responses they got meet the cluster's guarantees. */
 export class ClientLoad implements Part {
@@ -66,7 +63,11 @@ export class ClientLoad implements Part {
     this.#found.push(...violations);
     const measured = this.#measure(faults, endMs);
     const ofFaults = faults.flatMap(({ problem, fault }) => (problem ? [`${fault}: ${problem}`] : []));
-    this.figures = { ...measured, checked, violations: [...this.#found, ...ofFaults.map(plainViolation('Fault'))] };
+    this.figures = {
+      ...measured,
+      checked,
+      violations: [...this.#found, ...ofFaults.map((text) => violation('Fault', text))],
+    };
     this.history = history;
     const lines = this.#found.map(({ checker, text }) => `${checker}: ${text.split('\n')[0]}`);
     return checkOf('the cluster keeps its guarantees', lines);
@@ -77,7 +78,7 @@ export class ClientLoad implements Part {
   }
 
   #add(checker: string, texts: readonly string[]): void {
-    this.#found.push(...texts.map(plainViolation(checker)));
+    this.#found.push(...texts.map((text) => violation(checker, text)));
   }
 
   #measure(faults: readonly FaultRecord[], endMs: number): Omit<ClientFigures, 'checked' | 'violations'> {
