@@ -4,7 +4,7 @@ import type { ResourceRef } from './types.ts';
 export * from './resources.generated.ts';
 
 /** Returns a string such as `apps/v1` or `v1`. */
-export const apiVersionOf = (resource: ResourceRef): string =>
+export const apiVersionOf = (resource: Pick<ResourceRef, 'group' | 'version'>): string =>
   resource.group === '' ? resource.version : `${resource.group}/${resource.version}`;
 
 /** The path of an API group version. A GET on it lists the version's resources. */

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -79,10 +80,7 @@ export class DashboardServer {
   /** Rejects with the system's error if the port is taken. */
   static async listen(options: DashboardOptions): Promise<DashboardServer> {
     const dashboard = new DashboardServer(options);
-    await new Promise<void>((resolve, reject) => {
-      dashboard.#server.once('error', reject);
-      dashboard.#server.listen(options.port, '127.0.0.1', resolve);
-    });
+    await once(dashboard.#server.listen(options.port, '127.0.0.1'), 'listening');
     dashboard.#port = (dashboard.#server.address() as AddressInfo).port;
     // compress the files that the page loads first, before a browser asks for them
     const page = String(dashboard.#files.get('/')?.content ?? '');

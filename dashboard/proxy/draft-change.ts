@@ -4,6 +4,7 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { retryOnConflict } from '../../client/conflicts.ts';
 import { resourcePath } from '../../client/resources.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
@@ -68,12 +69,7 @@ function withStatusOf(live: AnyObject, object: AnyObject): AnyObject {
 }
 
 function edited(live: AnyObject, yaml: string, original = '{}'): AnyObject {
-  let object: AnyObject | null;
-  try {
-    object = readYamlFile(yaml) as AnyObject | null;
-  } catch (error) {
-    throw new UserError(`this is not valid YAML: ${(error as Error).message}`);
-  }
+  const object = withErrorPrefix('this is not valid YAML', () => readYamlFile(yaml) as AnyObject | null);
   const { name, namespace } = object?.metadata ?? {};
   if (object === null || name !== live.metadata?.name || namespace !== live.metadata?.namespace) {
     throw new UserError('the name and the namespace of an object cannot change; create another one instead');

@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/types/core-v1.ts';
+import { nextTurn } from '../../base/time/slices.ts';
 import { nodes } from '../../client/resources.ts';
 import { ClusterCache } from '../../controllers/scheduler/cache/cluster-cache.ts';
 import { clusterListers, type ListerOf } from '../../controllers/scheduler/cache/cluster-listers.ts';
@@ -6,6 +7,7 @@ import { PodFilter } from '../../controllers/scheduler/pod-filter.ts';
 import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
 import type { NodeVerdict } from '../../diagnosis/model/evidence.ts';
 import { refusalText } from '../../diagnosis/model/causes/scheduling-causes.ts';
+import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { objectsAt } from '../../diagnosis/record/past.ts';
 import { recordLister } from './record/record-lister.ts';
@@ -14,12 +16,9 @@ import { recordLister } from './record/record-lister.ts';
 const sliceObjects = 300;
 const verdictsMax = 200;
 
-const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
-
 /** Nodes and pods, as the scheduler sees them. */
 async function clusterOf(record: ClusterRecord, atMs: number): Promise<ClusterCache> {
-  const lister: ListerOf = ({ resource, group }) =>
-    recordLister(record, group === '' ? resource : `${resource}.${group}`, atMs);
+  const lister: ListerOf = ({ resource, group }) => recordLister(record, kindId(resource, group), atMs);
   const cache = new ClusterCache(clusterListers(lister));
   for (const node of lister(nodes).list()) cache.setNode(node);
   let count = 0;

@@ -4,7 +4,9 @@ import { WebSocket } from 'ws';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
+import { channel } from '../../base/http/channel-socket.ts';
 import { asConnecting } from '../../base/net/as-connecting.ts';
+import { withoutBrackets } from '../../base/net/host-port.ts';
 import { proxyTunnel } from '../../client/http/proxy-tunnel.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import type { ClientConfig } from '../../client/types.ts';
@@ -13,26 +15,21 @@ import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 
 const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io'];
-/** The first byte of each message names its stream. */
-const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const;
 const handshakeMs = 20_000;
 /** Prefers bash, which supports arrow keys. */
 const shell = ['/bin/sh', '-c', 'TERM=xterm-256color; export TERM; command -v bash >/dev/null && exec bash || exec sh'];
 
-const frame = (channel: number, text: string): Buffer => Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
+const frame = (stream: number, text: string): Buffer => Buffer.concat([Buffer.from([stream]), Buffer.from(text)]);
 
 async function dial(config: ClientConfig, path: string, signal: AbortSignal): Promise<WebSocket> {
   // get the token first, because a credential plugin may supply the client certificate along with it
   const token = await config.credentials?.token();
   signal.throwIfAborted();
   const { ca, cert, key } = clientPemNow(config);
-  const {
-    servers: [server = ''],
-    proxyUrl,
-    tlsServerName,
-  } = config;
+  const { servers, proxyUrl, tlsServerName } = config;
+  const [server = ''] = servers;
   const url = new URL(server);
-  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const host = withoutBrackets(url.hostname);
   const name = expectServerName(tlsServerName || host);
   const tls = { ca, cert, key, ...name, rejectUnauthorized: config.insecureSkipTlsVerify !== true };
   const socket =
@@ -64,7 +61,7 @@ export const openTerminal =
     const path = await api.pathOf('pods', first.namespace, first.pod, 'exec');
     const socket = await dial(config, `${path}?${query.toString()}`, signal);
     const resize = ({ columns, rows }: TerminalRequest): void =>
-      socket.send(frame(channels.resize, JSON.stringify({ Width: columns, Height: rows })));
+      socket.send(frame(channel.resize, JSON.stringify({ Width: columns, Height: rows })));
     signal.addEventListener('abort', () => socket.close());
     const decoder = new TextDecoder();
     await new Promise<void>((resolve, reject) => {
@@ -72,13 +69,13 @@ export const openTerminal =
         resize(last);
         onMore((next) => {
           if (next.columns !== last.columns || next.rows !== last.rows) resize(next);
-          if (next.typed) socket.send(frame(channels.stdin, next.typed));
+          if (next.typed) socket.send(frame(channel.stdin, next.typed));
           last = next;
         });
       });
       socket.on('message', (data: Buffer) => {
         const text = data.subarray(1);
-        if (data[0] === channels.error) {
+        if (data[0] === channel.error) {
           const failure = endText(String(text));
           if (failure !== undefined) reject(new Error(failure));
           return;

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { nextTurn } from '../../base/time/slices.ts';
 
 /** The longest time that background work pauses for a page load. Loading can take this long on a busy machine. */
 const loadMsMax = 2000;
@@ -22,7 +23,7 @@ export class PageLoading {
 
   /** Yields to the event loop, and then resolves as soon as no page is loading. */
   async over(): Promise<void> {
-    await new Promise<void>((resolve) => void setImmediate(resolve));
+    await nextTurn();
     while (systemClock.monotonicMs() < this.#endMs) await sleep(pollMs);
   }
 }

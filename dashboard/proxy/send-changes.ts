@@ -1,4 +1,4 @@
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, sleep } from '../../base/clock.ts';
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 import { WakeSignal } from './wake-signal.ts';
 import type { Handler } from './exchange.ts';
@@ -39,7 +39,7 @@ export const sendChanges =
         if (text !== sent) await send(value);
         sent = text;
         const tookMs = systemClock.monotonicMs() - began;
-        await new WakeSignal().wait(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
+        await sleep(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
         await bell.wait(againMs);
       }
     } finally {

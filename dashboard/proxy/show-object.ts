@@ -1,7 +1,7 @@
 import { escapeValue } from '../../api/meta/fields.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
-import { rfc3339, systemClock } from '../../base/clock.ts';
-import { endpointSlices } from '../../client/resources.ts';
+import { rfc3339, systemClock, sleep } from '../../base/clock.ts';
+import { endpointSlices, apiVersionOf } from '../../client/resources.ts';
 import { briefOf } from '../../diagnosis/model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
 import { networkTables } from '../model/network-tables.ts';
@@ -165,11 +165,7 @@ export const showObject =
     let failure: Error | undefined;
     let sent = '';
     const info = await api.kind(kind);
-    const typed = (body: AnyObject): AnyObject => ({
-      apiVersion: info.group === '' ? info.version : `${info.group}/${info.version}`,
-      kind: info.kind,
-      ...body,
-    });
+    const typed = (body: AnyObject): AnyObject => ({ apiVersion: apiVersionOf(info), kind: info.kind, ...body });
     const note = (now: AnyObject | undefined): void => {
       own = now === undefined ? missing : ownView(now, request);
       bell.ring();
@@ -204,7 +200,7 @@ export const showObject =
         const text = JSON.stringify(view);
         if (text !== sent) await send(view);
         sent = text;
-        await new WakeSignal().wait(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
+        await sleep(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
       }
     } finally {
       stop();

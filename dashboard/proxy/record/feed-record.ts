@@ -2,6 +2,7 @@ import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isForbidden, messageOf } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
+import { apiVersionOf } from '../../../client/resources.ts';
 import { ApiError, type KubeList } from '../../../client/types.ts';
 import { sliceKind } from '../../../diagnosis/model/causes/service-causes.ts';
 import { isFollowed, selectorOf } from '../../../diagnosis/record/recorded-kinds.ts';
@@ -52,7 +53,7 @@ class KindFeed implements Follower<AnyObject> {
     this.#pause = pause;
     this.#kind = kind;
     this.#record = record;
-    this.#apiVersion = kind.group === '' ? kind.version : `${kind.group}/${kind.version}`;
+    this.#apiVersion = apiVersionOf(kind);
   }
 
   begin(): void {
