@@ -2,10 +2,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { hostPort } from '../base/net/host-port.ts';
 import type { ClientConfig } from './types.ts';
 
-const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+const folder = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** Returns the configuration for programs in a pod, with its service account; undefined outside of pods. */
-export function inClusterConfig(environment: NodeJS.ProcessEnv, folder = account): ClientConfig | undefined {
+export function inClusterConfig(environment: NodeJS.ProcessEnv): ClientConfig | undefined {
   const host = environment['KUBERNETES_SERVICE_HOST'];
   const port = environment['KUBERNETES_SERVICE_PORT'] ?? '443';
   const tokenFile = `${folder}/token`;
@@ -19,7 +19,7 @@ export function inClusterConfig(environment: NodeJS.ProcessEnv, folder = account
 }
 
 /** Returns the namespace of the pod in which this program runs, as kubectl finds it. */
-export function inClusterNamespace(environment: NodeJS.ProcessEnv, folder = account): string {
+export function inClusterNamespace(environment: NodeJS.ProcessEnv): string {
   const file = `${folder}/namespace`;
   return environment['POD_NAMESPACE'] || (existsSync(file) && readFileSync(file, 'utf8').trim()) || 'default';
 }

@@ -80,11 +80,11 @@ export class KubeconfigError extends Error {
 }
 
 /**
- * Reads the connection settings of a kubeconfig's current context (or of `contextName`). Relative paths are resolved
+ * Reads the connection settings of a kubeconfig's current context. Relative paths are resolved
  * from the kubeconfig's folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
  */
-export function loadKubeconfig(path: string, contextName?: string): ClientConfig {
-  return parseKubeconfig(textOf(path), path, contextName);
+export function loadKubeconfig(path: string): ClientConfig {
+  return parseKubeconfig(textOf(path), path);
 }
 
 function textOf(path: string): string {

@@ -18,8 +18,7 @@ const ownerIndex = ' controllerUid';
  */
 export class ObjectCache<T extends KubeObject> implements Lister<T> {
   readonly #objects = new Map<string, T>();
-  readonly #valuesOf = new Map<string, IndexValues<T>>();
-  readonly #indexes = new Map<string, Index<T>>();
+  readonly #indexes = new Map<string, { valuesOf: IndexValues<T>; index: Index<T> }>();
 
   constructor() {
     this.addIndex(namespaceIndex, (object) => [object.metadata?.namespace ?? '']);
@@ -34,9 +33,8 @@ export class ObjectCache<T extends KubeObject> implements Lister<T> {
   }
 
   addIndex(name: string, valuesOf: IndexValues<T>): void {
-    this.#valuesOf.set(name, valuesOf);
     const index: Index<T> = new Map();
-    this.#indexes.set(name, index);
+    this.#indexes.set(name, { valuesOf, index });
     for (const [key, object] of this.#objects) for (const value of valuesOf(object)) put(index, value, key, object);
   }
 
@@ -45,9 +43,8 @@ export class ObjectCache<T extends KubeObject> implements Lister<T> {
     const key = keyOf(object);
     const previous = this.delete(key);
     this.#objects.set(key, object);
-    for (const [name, valuesOf] of this.#valuesOf) {
-      const index = this.#indexes.get(name);
-      if (index) for (const value of valuesOf(object)) put(index, value, key, object);
+    for (const { valuesOf, index } of this.#indexes.values()) {
+      for (const value of valuesOf(object)) put(index, value, key, object);
     }
     return previous;
   }
@@ -56,9 +53,8 @@ export class ObjectCache<T extends KubeObject> implements Lister<T> {
     const object = this.#objects.get(key);
     if (object === undefined) return undefined;
     this.#objects.delete(key);
-    for (const [name, valuesOf] of this.#valuesOf) {
-      const index = this.#indexes.get(name);
-      if (index) for (const value of valuesOf(object)) remove(index, value, key);
+    for (const { valuesOf, index } of this.#indexes.values()) {
+      for (const value of valuesOf(object)) remove(index, value, key);
     }
     return object;
   }
@@ -80,7 +76,7 @@ export class ObjectCache<T extends KubeObject> implements Lister<T> {
   }
 
   byIndex(index: string, value: string): T[] {
-    const values = this.#indexes.get(index);
+    const values = this.#indexes.get(index)?.index;
     if (values === undefined) throw new Error(`no index "${index}": add it with addIndex before the informer is used`);
     const found = values.get(value);
     if (found === undefined) return [];

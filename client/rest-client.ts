@@ -5,6 +5,7 @@ import type { KubeObject } from '../api/meta/kube-object.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
 import { loadKubeconfig } from './kubeconfig.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
+import { parseJsonLines } from './json-lines.ts';
 
 export interface RestOptions extends Pick<ClientPem, 'ca' | 'cert' | 'key'> {
   readonly server: string;
@@ -112,13 +113,7 @@ export class RestClient {
   ): AsyncGenerator<{ type: string; object: KubeObject }> {
     const response = await this.fetch('GET', path, request, signal);
     if (response.status !== 200) throw new WatchRefusal(response.status, await response.text());
-    let rest = '';
-    const decoder = new TextDecoder();
-    for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
-      const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) yield JSON.parse(line) as { type: string; object: KubeObject };
-    }
+    yield* parseJsonLines<{ type: string; object: KubeObject }>(response.body as AsyncIterable<Uint8Array>);
   }
 
   close(): Promise<void> {

@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
@@ -74,18 +75,15 @@ export async function deletedPodLogs(
 ): Promise<DeletedLog[]> {
   const names = await nodeNames(client, scope);
   const logs: DeletedLog[] = [];
-  const worker = async (): Promise<void> => {
-    for (let node = names.pop(); node !== undefined; node = names.pop()) {
-      for (const { metadata, containers } of await deletedPodsOn(client, node)) {
-        if (!wasInScope(metadata, scope)) continue;
-        const { namespace = '', name: pod = '', uid: podUid = '' } = metadata;
-        for (const container of containers.filter(includes)) {
-          const source = { namespace, pod, podUid, container, containerId: '', node, isRunning: false };
-          logs.push({ source, lines: logOf(client, source, range, signal) });
-        }
+  await pLimit(requestsMax).map(names, async (node) => {
+    for (const { metadata, containers } of await deletedPodsOn(client, node)) {
+      if (!wasInScope(metadata, scope)) continue;
+      const { namespace = '', name: pod = '', uid: podUid = '' } = metadata;
+      for (const container of containers.filter(includes)) {
+        const source = { namespace, pod, podUid, container, containerId: '', node, isRunning: false };
+        logs.push({ source, lines: logOf(client, source, range, signal) });
       }
     }
-  };
-  await Promise.all(Array.from({ length: requestsMax }, worker));
+  });
   return logs;
 }

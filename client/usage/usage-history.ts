@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
 import { nodes } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
@@ -58,15 +59,11 @@ export async function usageHistory(client: KubeClient, query: UsageQuery = {}): 
     ...(namespace !== undefined && { namespace }),
     ...(podPrefix && { podPrefix }),
   }).toString();
-  const worker = async (): Promise<void> => {
-    for (let node = names.pop(); node !== undefined; node = names.pop()) {
-      const name = node;
-      const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/usageHistory?${parameters}`;
-      const answer = await client.request<Answer>('GET', path, undefined, signal).catch(() => undefined);
-      if (answer?.series === undefined) silent.push(name);
-      else series.push(...answer.series.map((each) => ({ node: name, ...each })));
-    }
-  };
-  await Promise.all(Array.from({ length: requestsMax }, worker));
+  await pLimit(requestsMax).map(names, async (name) => {
+    const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/usageHistory?${parameters}`;
+    const answer = await client.request<Answer>('GET', path, undefined, signal).catch(() => undefined);
+    if (answer?.series === undefined) silent.push(name);
+    else series.push(...answer.series.map((each) => ({ node: name, ...each })));
+  });
   return { periodSeconds: usageRanges[range].periodMs / 1000, series, silent: silent.sort() };
 }
