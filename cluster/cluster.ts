@@ -31,7 +31,7 @@ export { keepCopy } from './members/set-aside.ts';
 export { StoreAdmin, hexId, memberOf } from './members/store-admin.ts';
 export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';
 export { storeFlagsOf } from './state/layout/store-flags.ts';
-export { adminClient } from './state/pki/admin-client.ts';
+export { adminClient, withAdminClient } from './state/pki/admin-client.ts';
 export { caNames, checkAuthorities } from './state/pki/authorities.ts';
 export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';
 export { hasLostContext, hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { readPart } from '../../base/files/read-part.ts';
 import { version } from '../../base/version.ts';
-import { adminClient } from '../../cluster/cluster.ts';
+import { withAdminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { saveSnapshot } from '../backup/save-snapshot.ts';
 import { storeAddress } from '../backup/store-connection.ts';
@@ -53,9 +53,11 @@ export async function recordCluster(
 ): Promise<void> {
   const { config, balancerUrl } = layout;
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
-  const client = adminClient(layout, [balancerUrl], 'kuorum-record');
   try {
-    const [store, logs] = await Promise.all([saveStore(layout, folder), podLogs(client).catch(() => [])]);
+    const [store, logs] = await Promise.all([
+      saveStore(layout, folder),
+      withAdminClient(layout, [balancerUrl], 'kuorum-record', podLogs).catch(() => []),
+    ]);
     const nowMs = systemClock.nowMs();
     const about: RecordingMetadata = {
       format: 1,
@@ -69,7 +71,6 @@ export async function recordCluster(
     const all = [first, { path: 'store.db', content: { file: store } }, ...componentLogs(layout), ...logs];
     await writeRecording(file, all, nowMs);
   } finally {
-    await client.close();
     rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -7,7 +7,7 @@ import { socketIn } from '../../base/net/unix-socket.ts';
 import { customResourceDefinitions } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import {
-  adminClient,
+  withAdminClient,
   checkPortsFree,
   ensurePki,
   onReservedPorts,
@@ -85,11 +85,6 @@ export async function startReplayed({ folder, dataDir, about, port, revision }: 
   mkdirSync(layout.logDir, { recursive: true });
   const log = createLog('cluster', 'info', [join(layout.logDir, 'cluster.log')]);
   await runWholeCluster(layout, { controllers: false, apiServer }, log);
-  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-replay');
-  try {
-    await withoutConversion(client);
-  } finally {
-    await client.close();
-  }
+  await withAdminClient(layout, [layout.balancerUrl], 'kuorum-replay', withoutConversion);
   return layout;
 }

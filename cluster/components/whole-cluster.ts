@@ -1,7 +1,7 @@
 import { createLog, type Log } from '../../base/log.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { writeKubeconfig } from '../state/kubeconfig/kubeconfig-file.ts';
-import { adminClient } from '../state/pki/admin-client.ts';
+import { withAdminClient } from '../state/pki/admin-client.ts';
 import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { ensureFirstObjects } from '../plan/objects/first-objects.ts';
 import { startNode } from './node.ts';
@@ -21,14 +21,10 @@ function withoutBalancer(layout: Layout): Layout {
   };
 }
 
-async function makeFirstObjects(layout: Layout, log: Log): Promise<void> {
-  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-up');
-  try {
-    await ensureFirstObjects(client, layout, true, (line) => log.warn({}, line));
-  } finally {
-    await client.close();
-  }
-}
+const makeFirstObjects = (layout: Layout, log: Log): Promise<void> =>
+  withAdminClient(layout, [layout.balancerUrl], 'kuorum-up', (client) =>
+    ensureFirstObjects(client, layout, true, (line) => log.warn({}, line)),
+  );
 
 /**
  * Runs a whole cluster in this process, using half as much CPU time as separate processes.

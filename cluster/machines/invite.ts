@@ -18,7 +18,7 @@ import { tokenText } from '../link/token.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { StoreAdmin } from '../members/store-admin.ts';
-import { adminClient } from '../state/pki/admin-client.ts';
+import { withAdminClient } from '../state/pki/admin-client.ts';
 import { checkCanLink } from '../plan/check-config.ts';
 import { buildOf, runningComponents, stateOf } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
@@ -147,18 +147,11 @@ async function ensureLink(before: Layout, key: string, listening: Listening, opt
 
 /** Adds the machine label to the existing nodes. Kubelets that start later set it themselves. */
 async function labelNodes(layout: Layout): Promise<void> {
-  const client = adminClient(
-    layout,
-    layout.replicas.map(({ apiUrl }) => apiUrl),
-    'kuorum-invite',
-  );
+  const servers = layout.replicas.map(({ apiUrl }) => apiUrl);
   const patch = { metadata: { labels: { [machineLabel]: ownMachine(layout.config.machines!)?.name } } };
-  const patches = layout.nodes.map(({ name }) => ifFound(client.resource(nodes).patch(name, 'merge', patch)));
-  try {
-    await Promise.all(patches);
-  } finally {
-    await client.close();
-  }
+  await withAdminClient(layout, servers, 'kuorum-invite', (client) =>
+    Promise.all(layout.nodes.map(({ name }) => ifFound(client.resource(nodes).patch(name, 'merge', patch)))),
+  );
 }
 
 /** Listens for other machines, and returns a token with which one can join. The caller must hold the cluster's lock. */

@@ -26,7 +26,7 @@ import { unfinishedText } from '../changes/unfinished-work.ts';
 import { damageOf } from '../lost-replicas.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
-import { adminClient } from '../../state/pki/admin-client.ts';
+import { withAdminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { otherClusterOnPorts } from '../../processes/ports.ts';
 import { stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
@@ -279,15 +279,9 @@ async function askApi(client: KubeClient, layout: Layout): Promise<ApiView> {
 /** Returns the Nodes and the holders of the controllers' Leases, or undefined if no API server answers in time. */
 export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   if (otherClusterOnPorts(layout) !== undefined) return undefined;
-  let client: KubeClient | undefined;
-  try {
-    client = adminClient(layout, [layout.balancerUrl], 'kuorum-status'); // throws if a certificate is missing
-    return await askApi(client, layout);
-  } catch {
-    return undefined;
-  } finally {
-    await client?.close();
-  }
+  // also fails if a certificate is missing
+  const view = withAdminClient(layout, [layout.balancerUrl], 'kuorum-status', (client) => askApi(client, layout));
+  return view.catch(() => undefined);
 }
 
 /** Returns the leader change with the highest term. Prefers the new leader's report, which says why it campaigned. */

@@ -5,7 +5,7 @@ import { UserError } from '../../../base/user-error.ts';
 import { checkMajorityLeft, lossText, lostReplicas } from '../../members/lost-replicas.ts';
 import { missingMajority } from '../../members/majority.ts';
 import { replicaRoles, votersOf, refuseRemovedReplica } from '../../members/replica-roles.ts';
-import { adminClient } from '../../state/pki/admin-client.ts';
+import { withAdminClient } from '../../state/pki/admin-client.ts';
 import { nodeCheck } from './readiness.ts';
 import { dueCertificates, ensurePki } from '../../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
@@ -118,16 +118,10 @@ export async function endStart(layout: Layout, start: Start): Promise<number> {
   // without an API server, the node's readiness cannot be checked
   const isNode = layout.nodes.some(({ name }) => name === start.component);
   if (!isNode || missingMajority(layout) !== undefined) return systemClock.monotonicMs() - start.atMs;
-  const client = adminClient(
-    layout,
-    allReplicas(layout).map(({ apiUrl }) => apiUrl),
-    'kuorum-start',
+  const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
+  return withAdminClient(layout, servers, 'kuorum-start', (client) =>
+    untilReady(layout, start, nodeCheck(layout, client, start.component)),
   );
-  try {
-    return await untilReady(layout, start, nodeCheck(layout, client, start.component));
-  } finally {
-    await client.close();
-  }
 }
 
 export const startOne = async (layout: Layout, component: string): Promise<number> =>

@@ -19,3 +19,18 @@ export const adminClient = (
     userAgent,
     ...more,
   });
+
+/** Runs `work` with an admin client, and closes the client afterwards. */
+export async function withAdminClient<T>(
+  layout: Pick<Layout, 'pkiDir'>,
+  servers: readonly string[],
+  userAgent: string,
+  work: (client: KubeClient) => Promise<T>,
+): Promise<T> {
+  const client = adminClient(layout, servers, userAgent);
+  try {
+    return await work(client);
+  } finally {
+    await client.close();
+  }
+}
