@@ -1,4 +1,5 @@
 import { systemClock } from '../base/clock.ts';
+import { abbreviated } from '../base/text/abbreviated.ts';
 import type { KubeClient } from '../client/types.ts';
 import { diagnose, type Scope } from './diagnosis.ts';
 import { findingTexts } from './finding-text.ts';
@@ -12,7 +13,5 @@ export async function problemsText(client: KubeClient, reading: Reading, scope: 
   const { problems, notes } = await diagnose(client, reading, scope, nowMs);
   // include the notes about suspicious settings, because such a setting may be why the test has failed
   const findings = [...problems, ...notes.filter(({ isGuess }) => isGuess || scope.uid !== undefined)];
-  const texts = findingTexts(findings, nowMs);
-  const more = texts.length - shownMax;
-  return [...texts.slice(0, shownMax), ...(more > 0 ? [`… and ${more} more`] : [])].join('\n');
+  return abbreviated(findingTexts(findings, nowMs), shownMax).join('\n');
 }

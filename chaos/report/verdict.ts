@@ -1,3 +1,4 @@
+import { abbreviated } from '../../base/text/abbreviated.ts';
 import { capitalized } from '../../base/text/capitalized.ts';
 import { junitFile, xml } from '../junit.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -63,8 +64,7 @@ const marks = { passed: 'ok', failed: 'FAILED', 'not tried': 'not tried' } as co
 const indent = ' '.repeat(13);
 
 function checkLines({ name, place, outcome, problems, measured }: Check): string[] {
-  const more = problems.length - problemsShownMax;
-  const details = [...problems.slice(0, problemsShownMax), ...(more > 0 ? [`… and ${more} more`] : [])];
+  const details = abbreviated(problems, problemsShownMax);
   const remark = outcome === 'passed' ? measured : place;
   const mark = outcome === 'not tried' && problems.length > 0 ? 'INCOMPLETE' : marks[outcome];
   return [

@@ -1,3 +1,4 @@
+import { abbreviated } from '../../base/text/abbreviated.ts';
 import { junitFile, xml } from '../junit.ts';
 import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -7,11 +8,9 @@ const differencesMax = 8;
 
 /** Returns the lines below a finding's summary. `program` is the command with which the user calls Kuorum. */
 export function findingDetails({ step, differences, recording, repeat }: ShakeFinding, program: string): string[] {
-  const more = differences.length - differencesMax;
   return [
     `Differences after ${step}:`,
-    ...differences.slice(0, differencesMax).map((text) => `  ${text}`),
-    ...(more > 0 ? [`  … and ${more} more`] : []),
+    ...abbreviated(differences, differencesMax).map((text) => `  ${text}`),
     `Look:    ${program} replay ${shellQuote(recording)} --history`,
     `Repeat:  ${repeat}`,
   ];

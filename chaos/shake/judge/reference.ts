@@ -1,4 +1,5 @@
 import { grouped } from '../../../base/grouped.ts';
+import { abbreviated } from '../../../base/text/abbreviated.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { OperatorAction, Difference, Run } from '../run.ts';
 import type { Fields } from './fields.ts';
@@ -74,8 +75,7 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
  */
 export function describeUncomparedFields({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
-  const more = fields.length - uncomparedMax;
-  const lines = [...fields.slice(0, uncomparedMax), ...(more > 0 ? [`… and ${more} more`] : [])];
+  const lines = abbreviated(fields, uncomparedMax);
   return lines.length === 0
     ? []
     : ['these fields are not compared, since they differ even without faults:', ...lines.map((one) => `  ${one}`)];

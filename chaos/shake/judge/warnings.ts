@@ -1,3 +1,4 @@
+import { abbreviated } from '../../../base/text/abbreviated.ts';
 import type { Run } from '../run.ts';
 import type { Step } from '../steps.ts';
 
@@ -7,8 +8,7 @@ const linesMax = 5;
 function listed(title: string, lines: readonly string[]): string[] {
   const different = [...new Map(lines.map((line) => [line.replace(/[\da-f-]*\d[\da-f-]*/g, ''), line])).values()];
   if (different.length === 0) return [];
-  const more = different.length > linesMax ? [`… and ${different.length - linesMax} more`] : [];
-  return [[`without any fault, ${title}:`, ...different.slice(0, linesMax), ...more].join('\n  ')];
+  return [[`without any fault, ${title}:`, ...abbreviated(different, linesMax)].join('\n  ')];
 }
 
 /**
