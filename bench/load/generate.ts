@@ -9,7 +9,8 @@
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { Worker } from 'node:worker_threads';
-import { sleep, systemClock } from '../../base/clock.ts';
+import { systemClock } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import { Latencies } from './latencies.ts';
 
 export type Done = (error?: Error) => void;
@@ -75,8 +76,7 @@ async function startTicker(periodMs: number): Promise<{ ticker: Worker; beginMs:
 }
 
 async function untilDrained(inFlight: () => number): Promise<void> {
-  const deadlineMs = systemClock.monotonicMs() + drainMsMax;
-  while (inFlight() > 0 && systemClock.monotonicMs() < deadlineMs) await sleep(10);
+  await pollUntil(() => inFlight() <= 0, drainMsMax, 10);
 }
 
 /**

@@ -80,15 +80,14 @@ const lossesOnceSettled = (dataDir: string): Promise<string> =>
   longWaits.during('the machines to choose their voters', pollLosses(dataDir));
 
 async function pollLosses(dataDir: string): Promise<string> {
-  const endMs = systemClock.monotonicMs() + settleMs;
-  for (;;) {
+  const isSettled = (): boolean => {
     const layout = loadState(dataDir);
     const answering = answeringMachines(layout);
     const table = layout.config.machines;
-    const isSettled = !table || !machines.nextVoterChange(table, ({ key }) => answering.includes(key));
-    if (isSettled || systemClock.monotonicMs() > endMs) return (await new Cluster(layout).status()).losses ?? '';
-    await sleep(pollMs);
-  }
+    return !table || !machines.nextVoterChange(table, ({ key }) => answering.includes(key));
+  };
+  await pollUntil(isSettled, settleMs, pollMs);
+  return (await Cluster.open(dataDir).status()).losses ?? '';
 }
 
 export async function join(text: string, flags: JoinFlags): Promise<void> {

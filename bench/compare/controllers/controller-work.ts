@@ -2,8 +2,9 @@
 import pLimit from 'p-limit';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, PodSpec } from '../../../api/types/core-v1.ts';
-import { sleep, systemClock } from '../../../base/clock.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { configMaps, deployments, namespaces, nodes, pods, serviceAccounts } from '../../../client/resources.ts';
@@ -46,11 +47,8 @@ const template = (app: string, spec: Partial<PodSpec> = {}) => ({
 /** Returns the seconds until `isDone` holds. */
 async function secondsUntil(what: string, isDone: () => boolean | Promise<boolean>): Promise<number> {
   const beginMs = systemClock.monotonicMs();
-  while (!(await isDone())) {
-    if (systemClock.monotonicMs() - beginMs > timeoutMs)
-      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${what}`);
-    await sleep(pollMs);
-  }
+  if (!(await pollUntil(isDone, timeoutMs, pollMs)))
+    throw new Error(`timed out after ${timeoutMs} ms waiting for: ${what}`);
   return (systemClock.monotonicMs() - beginMs) / 1000;
 }
 

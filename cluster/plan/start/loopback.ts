@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { messageOf } from '../../../base/user-error.ts';
 import { fault, ok, type Finding } from '../../../base/system/finding.ts';
@@ -6,13 +7,10 @@ import { fault, ok, type Finding } from '../../../base/system/finding.ts';
 export async function checkLoopback(): Promise<Finding> {
   const server = createServer((socket) => socket.end());
   try {
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(0, '127.0.0.1', () => {
-        const { port } = server.address() as AddressInfo;
-        connect(port, '127.0.0.1').once('connect', resolve).once('error', reject).resume();
-      });
-    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    const client = connect(port, '127.0.0.1').on('error', () => {});
+    await once(client.resume(), 'connect');
     return ok('loopback', '127.0.0.1 answers');
   } catch (error) {
     return fault('loopback', `127.0.0.1 cannot be reached: ${messageOf(error)}`, 'ip link set lo up');
