@@ -57,10 +57,10 @@ export class StoreClient {
   }
 
   /** Connects. If a user is configured, also logs in, and sends the token with all later calls. */
-  async connect(timeoutMs = callTimeoutMs): Promise<this> {
-    if (this.#user === undefined) await this.call('Maintenance/Status', {}, timeoutMs);
+  async connect(): Promise<this> {
+    if (this.#user === undefined) await this.call('Maintenance/Status', {});
     else {
-      const { token } = await this.call<{ token: string }>('Auth/Authenticate', this.#user, timeoutMs);
+      const { token } = await this.call<{ token: string }>('Auth/Authenticate', this.#user);
       this.#metadata = { token };
       this.#blocks.clear();
     }

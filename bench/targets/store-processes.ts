@@ -182,9 +182,9 @@ export class StoreProcesses {
       .filter(({ atMs }) => atMs >= sinceMs);
   }
 
-  async stop(keepLogs = false): Promise<void> {
+  async stop(): Promise<void> {
     for (const { client } of this.members) client.close();
     await Promise.all(this.members.filter(isRunning).map((member) => this.signal(member, 'SIGKILL')));
-    if (!keepLogs) rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.folder, { recursive: true, force: true });
   }
 }

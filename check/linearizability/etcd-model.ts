@@ -12,9 +12,9 @@ export type ModelOperation = Operation | (Omit<Operation, 'request'> & { readonl
 type StateParts = Pick<EtcdState, 'revision' | 'compactRevision' | 'kvs' | 'leases' | 'trail' | 'before'>;
 
 /** Returns a 52-bit hash, which is a safe integer. It combines two multiplicative hashes. */
-function hashText(text: string, seed = 0): number {
-  let a = 0xdeadbeef ^ seed;
-  let b = 0x41c6ce57 ^ seed;
+function hashText(text: string): number {
+  let a = 0xdeadbeef;
+  let b = 0x41c6ce57;
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);
     a = Math.imul(a ^ c, 2654435761);
