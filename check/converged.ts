@@ -1,5 +1,4 @@
-import { describeOperation } from './describe.ts';
-import type { History, MemberState, Operation } from './history.ts';
+import { type History, type MemberState, type Operation, isWrite } from './history.ts';
 import type { Findings } from './report.ts';
 
 export interface LivenessLimits {
@@ -34,13 +33,13 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
   if (faultsEndedAt === undefined) return;
   const due = faultsEndedAt + limits.recoveryMax;
   if (endedAt !== undefined && endedAt < due) return; // the run was too short to decide
-  const isWrite = ({ request: { kind } }: Operation): boolean => kind === 'put' || kind === 'delete' || kind === 'txn';
-  const tried = operations.filter((operation) => operation.call >= faultsEndedAt && isWrite(operation));
+
+  const tried = operations.filter((operation) => operation.call >= faultsEndedAt && isWrite(operation.request));
   const isAnswered = ({ outcome }: Operation): boolean => outcome.status === 'ok' || outcome.status === 'error';
   const done = tried.some((operation) => isAnswered(operation) && (operation.return ?? Infinity) <= due);
   if (tried.length > 0 && !done) {
     const text = `no write was answered between the end of the faults (${faultsEndedAt}) and ${due}; the first attempt:`;
-    findings.add('Live', `${text}\n  ${describeOperation(tried[0]!)}`, [tried[0]!.id]);
+    findings.addAbout('Live', text, tried[0]!);
   }
   if (limits.answerMax === undefined) return;
   for (const operation of operations) {
@@ -48,6 +47,6 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
     if (operation.call < due || (endedAt !== undefined && latest > endedAt)) continue;
     if (isAnswered(operation) && (operation.return ?? Infinity) <= latest) continue;
     const text = `not answered within ${limits.answerMax}, long after the faults had ended`;
-    findings.add('Live', `${text}\n  ${describeOperation(operation)}`, [operation.id]);
+    findings.addAbout('Live', text, operation);
   }
 }

@@ -114,6 +114,9 @@ export type Request =
   | LeaseKeepAliveRequest
   | CompactRequest;
 
+export const isWrite = (request: Request): request is PutRequest | DeleteRequest | TxnRequest =>
+  request.kind === 'put' || request.kind === 'delete' || request.kind === 'txn';
+
 // Responses. `revision` comes from the header: the store's revision when the operation took effect.
 
 export interface PutResult {

@@ -1,5 +1,4 @@
 import { addToGroup } from '../base/grouped.ts';
-import { describeOperation } from './describe.ts';
 import type { Findings } from './report.ts';
 import { noLease } from './history.ts';
 import type { History, LeaseName, Operation, Request, Result, StateError } from './history.ts';
@@ -53,7 +52,7 @@ export class Refusals {
   }
 
   #report(checker: string, operation: Operation, text: string | undefined): void {
-    if (text !== undefined) this.#findings.add(checker, `${text}\n  ${describeOperation(operation)}`, [operation.id]);
+    if (text !== undefined) this.#findings.addAbout(checker, text, operation);
   }
 
   #refused(operation: Operation, error: StateError): string | undefined {

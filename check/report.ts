@@ -1,3 +1,6 @@
+import { describeOperation } from './describe.ts';
+import type { Operation } from './history.ts';
+
 /** A broken guarantee. */
 export interface Violation {
   /** the guarantee's name, such as `Linearizable`, `Reliable` or `Durable` */
@@ -22,6 +25,13 @@ export class Findings {
     this.#counts.set(checker, count);
     if (count > violationsOfCheckerMax) return;
     this.#all.push({ checker, text, operations, ...(watches === undefined ? {} : { watches }) });
+  }
+
+  /** Adds a violation whose text ends with a line for each operation concerned. */
+  addAbout(checker: string, text: string, ...operations: readonly Operation[]): void {
+    const lines = operations.map((operation) => `  ${describeOperation(operation)}`);
+    const ids = operations.map(({ id }) => id);
+    this.add(checker, [text, ...lines].join('\n'), ids);
   }
 
   get count(): number {

@@ -1,5 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import { noLease, type Operation, type Outcome, type Request, type Response } from '../../check/history.ts';
+import { noLease, type Operation, type Outcome, type Request, type Response, isWrite } from '../../check/history.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { pause } from '../waits.ts';
 import type { Activity } from './activity.ts';
@@ -21,8 +21,6 @@ const callTimeoutMs = 2000;
 const pauseAfterFailureMs = 20;
 /** How long clients avoid a replica that did not answer. */
 const avoidMs = 1000;
-
-const isWrite = (request: Request): boolean => ['put', 'delete', 'txn'].includes(request.kind);
 
 function keepAlive(client: StoreClient, message: object): Promise<object> {
   return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-import { describeKv, describeOperation } from '../describe.ts';
+import { describeKv } from '../describe.ts';
 import { noLease, type History, type LeaseName, type Operation, type RevisionRecord, type Time } from '../history.ts';
 import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
@@ -57,8 +57,7 @@ export function checkLeaseLives(history: History, timeline: Timeline, findings: 
     const { request, outcome } = operation;
     if (outcome.status !== 'ok') continue;
     const { response } = outcome;
-    const add = (text: string): void =>
-      findings.add('Lease', `${text}\n  ${describeOperation(operation)}`, [operation.id]);
+    const add = (text: string): void => findings.addAbout('Lease', text, operation);
     if (request.kind === 'lease-revoke') {
       const left = keysOf(timeline, request.lease, response.revision);
       if (left !== undefined) add(`${left} survives lease ${request.lease}, which was revoked`);

@@ -1,8 +1,8 @@
 import { addToGroup } from '../../base/grouped.ts';
 import { describeEvents, describeOperation } from '../describe.ts';
 import { eventsDifference } from '../difference.ts';
-import { evaluate } from '../evaluate.ts';
-import type { Event, Key, LeaseName, Operation, TxnStep } from '../history.ts';
+import { evaluate, type View } from '../evaluate.ts';
+import { type Event, type Key, type LeaseName, type Operation, type TxnStep, isWrite } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
 import type { Sightings } from '../sightings.ts';
@@ -115,7 +115,7 @@ class CandidateIndex {
       const { request, outcome, call: earliest } = operation;
       if (outcome.status !== 'unknown') continue;
       if (request.kind === 'lease-revoke') this.#anyKey.push({ operation, earliest });
-      if (request.kind !== 'put' && request.kind !== 'delete' && request.kind !== 'txn') continue;
+      if (!isWrite(request)) continue;
       const candidate: Candidate = { operation, earliest };
       const keys = writtenKeys(request);
       if (keys === undefined) this.#anyKey.push(candidate);
@@ -126,11 +126,8 @@ class CandidateIndex {
   fitting(timeline: Timeline, revision: number, deadline: number): readonly Candidate[] {
     const events = timeline.events(revision);
     const before = timeline.view(revision - 1);
-    const fits = ({ operation, earliest }: Candidate): boolean => {
-      if (earliest > deadline || operation === undefined) return false;
-      const effect = evaluate(before, operation.request);
-      return 'events' in effect && eventsDifference(events, effect.events) === undefined;
-    };
+    const fits = ({ operation, earliest }: Candidate): boolean =>
+      earliest <= deadline && operation !== undefined && causes(before, operation, events);
     const named = this.#byKey.get(events[0]?.kv.key ?? '') ?? [];
     const found = [...named.filter(fits), ...this.#anyKey.filter(fits)];
     return [...found, ...this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline)];
@@ -163,9 +160,8 @@ class CandidateIndex {
   }
 }
 
-const madeBy = (before: ReturnType<Timeline['view']>, operation: Operation, events: readonly Event[]): boolean => {
-  const { kind } = operation.request;
-  if (kind !== 'put' && kind !== 'delete' && kind !== 'txn') return false;
+/** True if the operation, applied to the state `before`, causes exactly these events. */
+const causes = (before: View, operation: Operation, events: readonly Event[]): boolean => {
   const effect = evaluate(before, operation.request);
   return 'events' in effect && eventsDifference(events, effect.events) === undefined;
 };
@@ -179,7 +175,9 @@ function unexplained(
 ): { text: string; operations: readonly number[] } {
   const events = timeline.events(revision);
   const what = `revision ${revision} (${describeEvents(events)})`;
-  const culprit = operations.find((operation) => madeBy(timeline.view(revision - 1), operation, events));
+  const culprit = operations.find(
+    (operation) => isWrite(operation.request) && causes(timeline.view(revision - 1), operation, events),
+  );
   const lease = index.earlyEnd(timeline, revision);
   if (culprit === undefined) {
     const text =

@@ -12,7 +12,7 @@
  * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
-import { describeEvents, describeOperation } from '../describe.ts';
+import { describeEvents } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
 import type { History, Operation, Response, Result } from '../history.ts';
@@ -91,19 +91,13 @@ export class ByRevision {
     return this.#claims;
   }
 
-  #violation(checker: string, text: string, ...operations: readonly Operation[]): void {
-    const lines = operations.map((operation) => `  ${describeOperation(operation)}`);
-    const ids = operations.map(({ id }) => id);
-    this.#findings.add(checker, [text, ...lines].join('\n'), ids);
-  }
-
   #checkPosition(one: Placed, writes: boolean): Placed {
     const { operation, response } = one;
     const { revision } = response;
     if (revision < this.#timeline.first || revision > this.#timeline.last) {
       const what = writes ? 'acknowledged write is lost: revision' : 'answer from revision';
       const text = `${what} ${revision}, which never existed (the last is ${this.#timeline.last})`;
-      this.#violation(writes ? 'Durable' : 'Linearizable', text, operation);
+      this.#findings.addAbout(writes ? 'Durable' : 'Linearizable', text, operation);
       return one;
     }
     if (!writes) {
@@ -112,7 +106,7 @@ export class ByRevision {
     }
     const other = this.#claims.get(revision);
     if (other !== undefined && other !== 'lease-end') {
-      this.#violation('Linearizable', `two writes have the same revision ${revision}`, other, operation);
+      this.#findings.addAbout('Linearizable', `two writes have the same revision ${revision}`, other, operation);
       return { ...one, writes };
     }
     this.#claims.set(revision, operation);
@@ -138,27 +132,31 @@ export class ByRevision {
           ? `should have changed something (${describeEvents(effect.events)})`
           : resultDifference(effect.result, response);
     if (text !== undefined)
-      this.#violation('Linearizable', `wrong answer at revision ${response.revision}: ${text}`, operation);
+      this.#findings.addAbout('Linearizable', `wrong answer at revision ${response.revision}: ${text}`, operation);
   }
 
   #checkWrite(operation: Operation, response: Response): void {
     const { revision } = response;
     const truth = this.#timeline.record(revision);
     if (revision === this.#timeline.first || truth === undefined) {
-      this.#violation('Linearizable', `acknowledged with revision ${revision}, which already existed`, operation);
+      this.#findings.addAbout(
+        'Linearizable',
+        `acknowledged with revision ${revision}, which already existed`,
+        operation,
+      );
       return;
     }
     const effect = evaluate(this.#timeline.view(revision - 1), operation.request);
     if ('error' in effect) {
-      this.#violation('Linearizable', `revision ${revision}: should be refused as ${effect.error}`, operation);
+      this.#findings.addAbout('Linearizable', `revision ${revision}: should be refused as ${effect.error}`, operation);
       return;
     }
     const wrong = resultDifference(effect.result, response);
     if (wrong !== undefined)
-      this.#violation('Linearizable', `wrong answer at revision ${revision}: ${wrong}`, operation);
+      this.#findings.addAbout('Linearizable', `wrong answer at revision ${revision}: ${wrong}`, operation);
     const lost = eventsDifference(effect.events, truth.events);
     if (lost === undefined) return;
-    this.#violation('Durable', `acknowledged write is lost: its revision ${revision} ${lost}`, operation);
+    this.#findings.addAbout('Durable', `acknowledged write is lost: its revision ${revision} ${lost}`, operation);
   }
 
   /** An operation that begins after a client has seen revision r must read r or later, and write a revision after r. */
@@ -169,6 +167,6 @@ export class ByRevision {
     const text = writes
       ? `revision goes back: ${revision} was made by a write that began after ${who} had seen revision ${seen.revision}`
       : `stale read: answered from revision ${revision} though ${who} had seen revision ${seen.revision} before the read began`;
-    this.#violation('Linearizable', text, ...(seen.operation ? [seen.operation] : []), operation);
+    this.#findings.addAbout('Linearizable', text, ...(seen.operation ? [seen.operation] : []), operation);
   }
 }

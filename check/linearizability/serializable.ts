@@ -1,6 +1,5 @@
 import { addToGroup } from '../../base/grouped.ts';
 import type { Claims } from './by-revision.ts';
-import { describeOperation } from '../describe.ts';
 import { resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
 import type { Operation } from '../history.ts';
@@ -24,7 +23,7 @@ export function checkSerializable(
     const { outcome, member, session } = operation;
     if (outcome.status !== 'ok') continue;
     const text = problemOf(timeline, operation, claims);
-    if (text !== undefined) findings.add('Serializable', `${text}\n  ${describeOperation(operation)}`, [operation.id]);
+    if (text !== undefined) findings.addAbout('Serializable', text, operation);
     if (session !== undefined) addToGroup(sessions, `${member ?? ''}/${session}`, operation);
   }
   for (const list of sessions.values()) checkSession(list, findings);
@@ -53,7 +52,6 @@ function checkSession(reads: readonly Operation[], findings: Findings): void {
     const highest = sightings.highestBefore(read.call)?.operation;
     if (highest === undefined || revisionOf(highest) <= revisionOf(read)) continue;
     const text = `a member went back in time, from revision ${revisionOf(highest)} to ${revisionOf(read)}`;
-    const lines = [highest, read].map((operation) => `  ${describeOperation(operation)}`);
-    findings.add('Serializable', [text, ...lines].join('\n'), [highest.id, read.id]);
+    findings.addAbout('Serializable', text, highest, read);
   }
 }
