@@ -160,12 +160,12 @@ class ChaosRun {
     const isOwn = cluster.network !== undefined;
     if (isOwn && signal.aborted) return [];
     const awaited = (): string =>
-      [...new Set([...runner.struck, ...cluster.names.filter((name) => !sampler.serves(name))])].join(', ') ||
+      [...new Set([...runner.activeVictims, ...cluster.names.filter((name) => !sampler.serves(name))])].join(', ') ||
       'the Kubernetes API';
     const note = (): void =>
       progress(
-        runner.struck.length > 0
-          ? `waiting for the fault on ${runner.struck.join(', ')} to end`
+        runner.activeVictims.length > 0
+          ? `waiting for the fault on ${runner.activeVictims.join(', ')} to end`
           : `waiting for ${awaited()} to work again`,
       );
     const notes = setInterval(note, waitingNoteMs);

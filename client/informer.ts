@@ -210,10 +210,10 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
       this.#markSynced();
       return unknownResourceMs;
     }
-    const isLasting = this.#listWatch.failingMs >= quietFailureMsMax;
-    if (isLasting && !this.#hasWarned)
+    const isPersistent = this.#listWatch.failingMs >= quietFailureMsMax;
+    if (isPersistent && !this.#hasWarned)
       this.#log.warn({ error: messageOf(error) }, 'list or watch keeps failing; retrying');
-    this.#hasWarned = isLasting;
+    this.#hasWarned = isPersistent;
     this.#log.debug(
       { error: messageOf(error) },
       isExpired(error) ? 'the watch history is compacted; listing again' : 'list or watch failed; retrying',

@@ -80,12 +80,12 @@ async function writePastSnapshots({ cluster, victims }: InjectionContext): Promi
  * Stops a member while it has a snapshot file on disk. That file exists only until the member has loaded it, so this
  * partitions the member until it needs a snapshot, and kills it between receiving and loading the snapshot.
  */
-async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string): Promise<void> {
-  const { cluster } = strike;
-  await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
+async function killBeforeSnapshotLoad(injection: InjectionContext, victim: string): Promise<void> {
+  const { cluster } = injection;
+  await arm(injection, victim, 'raftBeforeApplySnap', 'panic');
   cluster.expectEnd(victim);
-  const cut = await partition(strike);
-  await writePastSnapshots(strike);
+  const cut = await partition(injection);
+  await writePastSnapshots(injection);
   await cut.heal();
   if (!(await cluster.ended(victim, lagMs))) await cluster.kill(victim);
 }
@@ -95,14 +95,14 @@ async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string):
  * NotNowError.
  */
 async function damageStopped(
-  strike: InjectionContext,
+  injection: InjectionContext,
   folder: 'wal' | 'snap',
   damage: (victim: string, file: string) => Injected,
 ): Promise<Injected> {
-  const { cluster } = strike;
-  const victim = victimOf(strike);
+  const { cluster } = injection;
+  const victim = victimOf(injection);
   const dir = join(cluster.place(victim).dir, 'raft', folder);
-  if (folder === 'snap') await killBeforeSnapshotLoad(strike, victim);
+  if (folder === 'snap') await killBeforeSnapshotLoad(injection, victim);
   else {
     newest(dir, '.wal');
     await cluster.kill(victim);
@@ -163,18 +163,18 @@ function flipInLog({ scheduled }: InjectionContext, file: string): { detail: str
   return { detail: `bit ${bit} of byte ${at} of ${basename(file)}`, undo: () => flip(file, at, bit) };
 }
 
-export const flippedLog: Inject = (strike) =>
-  damageStopped(strike, 'wal', (victim, file) => {
-    const { detail, undo } = flipInLog(strike, file);
-    return { detail, heal: () => healDamaged(strike, victim, file, { what: flipped, undo, isNeeded: true }) };
+export const flippedLog: Inject = (injection) =>
+  damageStopped(injection, 'wal', (victim, file) => {
+    const { detail, undo } = flipInLog(injection, file);
+    return { detail, heal: () => healDamaged(injection, victim, file, { what: flipped, undo, isNeeded: true }) };
   });
 
 /** Damages the write-ahead log and does not restore it, so the replica must join as a new member. */
-export const lastingDamage: Inject = async (strike) => {
-  const { cluster } = strike;
-  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the --mix-with version might lack healing');
-  return damageStopped(strike, 'wal', (victim, file) => ({
-    detail: flipInLog(strike, file).detail,
+export const lastingDamage: Inject = async (injection) => {
+  const { cluster } = injection;
+  if (cluster.runsOtherVersion(victimOf(injection))) throw new NotNowError('the --mix-with version might lack healing');
+  return damageStopped(injection, 'wal', (victim, file) => ({
+    detail: flipInLog(injection, file).detail,
     heal: async () => {
       cluster.start(victim);
       cluster.expectEnd(victim);
@@ -195,15 +195,15 @@ export const lastingDamage: Inject = async (strike) => {
  * Flips a bit in a snapshot. If the member's database is newer than the snapshot, the member does not need the file and
  * may start.
  */
-export const flippedSnapshot: Inject = (strike) =>
-  damageStopped(strike, 'snap', (victim, file) => {
-    const at = Math.floor(strike.scheduled.strength * statSync(file).size);
-    const bit = strike.scheduled.number % 8;
+export const flippedSnapshot: Inject = (injection) =>
+  damageStopped(injection, 'snap', (victim, file) => {
+    const at = Math.floor(injection.scheduled.strength * statSync(file).size);
+    const bit = injection.scheduled.number % 8;
     flip(file, at, bit);
     return {
       detail: `bit ${bit} of byte ${at} of ${basename(file)}`,
       heal: () =>
-        healDamaged(strike, victim, file, { what: flipped, undo: () => flip(file, at, bit), isNeeded: false }),
+        healDamaged(injection, victim, file, { what: flipped, undo: () => flip(file, at, bit), isNeeded: false }),
     };
   });
 
@@ -211,27 +211,27 @@ export const flippedSnapshot: Inject = (strike) =>
  * Truncates a snapshot. A crash cannot cause this, because the file gets its final name only when it is complete and
  * durable.
  */
-export const tornSnapshot: Inject = (strike) =>
-  damageStopped(strike, 'snap', (victim, file) => {
+export const tornSnapshot: Inject = (injection) =>
+  damageStopped(injection, 'snap', (victim, file) => {
     const bytes = readFileSync(file);
-    const kept = Math.floor(strike.scheduled.strength * bytes.length);
+    const kept = Math.floor(injection.scheduled.strength * bytes.length);
     truncateSync(file, kept);
     // 'r+' overwrites without truncating first, because the member may be reading the file
     const undo = (): void => writeFileSync(file, bytes, { flag: 'r+' });
     return {
       detail: `${kept} of ${bytes.length} bytes of ${basename(file)} are left`,
-      heal: () => healDamaged(strike, victim, file, { what: 'it is truncated', undo, isNeeded: false }),
+      heal: () => healDamaged(injection, victim, file, { what: 'it is truncated', undo, isNeeded: false }),
     };
   });
 
 /** Leaves an incomplete record, as a crash during a write does. The member must repair its log without help. */
-export const tornLog: Inject = (strike) =>
-  damageStopped(strike, 'wal', (victim, file) => {
+export const tornLog: Inject = (injection) =>
+  damageStopped(injection, 'wal', (victim, file) => {
     const bytes = readFileSync(file);
     if (bytes.length < segmentHeaderBytes + recordHeaderBytes) throw new NotNowError(`${file} is too short`);
     const record = recordHeaderBytes + bytes.readUInt32LE(segmentHeaderBytes + 4);
-    const torn = 1 + Math.floor(strike.scheduled.strength * (record - 1));
+    const torn = 1 + Math.floor(injection.scheduled.strength * (record - 1));
     truncateSync(file, recordsEnd(file, bytes));
     appendFileSync(file, bytes.subarray(segmentHeaderBytes, segmentHeaderBytes + torn));
-    return { detail: `${torn} of a record's ${record} bytes`, heal: () => strike.cluster.start(victim) };
+    return { detail: `${torn} of a record's ${record} bytes`, heal: () => injection.cluster.start(victim) };
   });

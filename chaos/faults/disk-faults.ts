@@ -21,26 +21,26 @@ export const arm = (
 ): Promise<void> => orNotNow(cluster.faultPoint(victim, point, terms));
 
 /** Delays every fdatasync of the Raft log, until the fault is healed or the process restarts. */
-export const slowDisk: Inject = async (strike) => {
-  const victim = victimOf(strike);
-  const ms = 100 + Math.round(strike.scheduled.strength * 900);
-  await arm(strike, victim, 'walBeforeSync', `sleep(${ms})`);
+export const slowDisk: Inject = async (injection) => {
+  const victim = victimOf(injection);
+  const ms = 100 + Math.round(injection.scheduled.strength * 900);
+  await arm(injection, victim, 'walBeforeSync', `sleep(${ms})`);
   return {
     detail: `fdatasync takes ${ms} ms`,
-    heal: () => arm(strike, victim, 'walBeforeSync', undefined).catch(() => {}),
+    heal: () => arm(injection, victim, 'walBeforeSync', undefined).catch(() => {}),
   };
 };
 
 /** The disk refuses one write. The member must then log the cause and exit. */
 const refusing =
   (code: string, expected: RegExp): Inject =>
-  async (strike): Promise<Injected> => {
-    const { cluster, scheduled } = strike;
-    const victim = victimOf(strike);
+  async (injection): Promise<Injected> => {
+    const { cluster, scheduled } = injection;
+    const victim = victimOf(injection);
     const point = scheduled.strength < 0.5 ? 'raftBeforeSave' : 'walBeforeSync';
     const hitsBefore = await orNotNow(cluster.faultHits(victim, point));
     cluster.expectEnd(victim);
-    await arm(strike, victim, point, `return("${code}")`);
+    await arm(injection, victim, point, `return("${code}")`);
     let ended = await cluster.ended(victim, diskTimeoutMs);
     const isHit = !ended && (await cluster.faultHits(victim, point).catch(() => hitsBefore)) > hitsBefore;
     if (isHit) ended = await cluster.ended(victim, diskTimeoutMs); // the write may have failed just now
@@ -55,7 +55,7 @@ const refusing =
         }
         if (!ended) {
           // the fault never triggered: the member tried no write, for example because it is cut off from the others
-          await arm(strike, victim, point, undefined).catch(() => {});
+          await arm(injection, victim, point, undefined).catch(() => {});
           if (!cluster.isRunning(victim)) cluster.start(victim);
           else cluster.forgiveEnd(victim);
           return undefined;
@@ -75,12 +75,12 @@ const crashPoints = ['raftBeforeSave', 'raftAfterSave', 'walBeforeSync', 'walAft
  * Kills the member at a moment that matters for durability: just before or after it writes or syncs its log or its
  * database.
  */
-export const crashAt: Inject = async (strike) => {
-  const { cluster, scheduled } = strike;
-  const victim = victimOf(strike);
+export const crashAt: Inject = async (injection) => {
+  const { cluster, scheduled } = injection;
+  const victim = victimOf(injection);
   const point = crashPoints[Math.floor(scheduled.strength * crashPoints.length)]!;
   cluster.expectEnd(victim);
-  await arm(strike, victim, point, 'panic');
+  await arm(injection, victim, point, 'panic');
   const ended = await cluster.ended(victim, diskTimeoutMs);
   return {
     detail: point,

@@ -53,7 +53,7 @@ export class FaultRunner {
   }
 
   /** The targets of the active faults. */
-  get struck(): string[] {
+  get activeVictims(): string[] {
     return [...this.#activeFaults].flatMap(({ victims }) => victims);
   }
 
@@ -79,9 +79,9 @@ export class FaultRunner {
         await pause(100, signal); // avoid a busy loop if the schedule has no gaps between its faults
         continue;
       }
-      const strike = this.#attempt(scheduled, victims).finally(() => this.#inFlight.delete(strike));
-      this.#inFlight.add(strike);
-      if (alone) await strike;
+      const attempt = this.#attempt(scheduled, victims).finally(() => this.#inFlight.delete(attempt));
+      this.#inFlight.add(attempt);
+      if (alone) await attempt;
     }
     await Promise.all(this.#inFlight);
     await Promise.all(this.#recoveries);
@@ -94,7 +94,7 @@ export class FaultRunner {
   async #victims(scheduled: ScheduledFault): Promise<readonly string[] | string> {
     const { cluster, sampler, scenario } = this.#run;
     const { signal } = this.#options;
-    const serves = (name: string): boolean => this.struck.includes(name) || sampler.serves(name);
+    const serves = (name: string): boolean => this.activeVictims.includes(name) || sampler.serves(name);
     // first let the replicas recover from earlier faults, because a cluster survives only the loss of a minority
     if (!isTimedAndHarmless(scheduled)) await until(() => cluster.names.every(serves), recoveryMs, signal);
     let victims: readonly string[] | string = 'the API does not list pods';
@@ -117,7 +117,7 @@ export class FaultRunner {
     // prefer nodes with pods, because a fault on an empty node would test little
     const all = entry.target === undefined ? await allPods(client) : undefined;
     const busy = cluster.nodeNames.filter(
-      (name) => !this.struck.includes(name) && all?.some((pod) => isEvictableFrom(pod, name)),
+      (name) => !this.activeVictims.includes(name) && all?.some((pod) => isEvictableFrom(pod, name)),
     );
     return busy.length > 0 ? busy : cluster.nodeNames;
   }
@@ -132,7 +132,7 @@ export class FaultRunner {
    * run is incomplete unless each listed fault happens.
    */
   async #attempt(scheduled: ScheduledFault, victims: readonly string[], number = 1): Promise<void> {
-    await this.#strike(scheduled, victims);
+    await this.#inject(scheduled, victims);
     const { signal } = this.#options;
     const isLeftOut = this.skipped.has(scheduled.entry) && !this.happened.has(scheduled.entry);
     if (!isLeftOut || this.#run.scenario.isRandom || number === attemptsMax) return;
@@ -141,7 +141,7 @@ export class FaultRunner {
     if (typeof next !== 'string' && !signal.aborted) await this.#attempt(scheduled, next, number + 1);
   }
 
-  async #strike(scheduled: ScheduledFault, victims: readonly string[]): Promise<void> {
+  async #inject(scheduled: ScheduledFault, victims: readonly string[]): Promise<void> {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
     const { required, afterFault, load, web } = this.#options;
     const { number, fault, entry, durationMs } = scheduled;

@@ -28,7 +28,7 @@ export interface InjectionContext {
 }
 
 /** Begins a fault. Throws NotNowError if it has no target now. */
-export type Inject = (strike: InjectionContext) => Promise<Injected>;
+export type Inject = (injection: InjectionContext) => Promise<Injected>;
 
 /** The fault is impossible now, for example because there is no snapshot to damage yet. */
 export class NotNowError extends Error {

@@ -13,7 +13,7 @@ interface Maintenance {
   /** the fault point at which a member can crash during this operation */
   readonly point: string;
   /** resolves with the details for the report */
-  run(client: StoreClient, strike: InjectionContext): Promise<string>;
+  run(client: StoreClient, injection: InjectionContext): Promise<string>;
 }
 
 /**
@@ -45,14 +45,14 @@ const defragmentation: Maintenance = {
  */
 async function runAtVictim(
   maintenance: Maintenance,
-  strike: InjectionContext,
+  injection: InjectionContext,
   onSent = (): void => {},
 ): Promise<string> {
-  const client = new StoreClient(strike.cluster.layout, strike.cluster.place(victimOf(strike)));
+  const client = new StoreClient(injection.cluster.layout, injection.cluster.place(victimOf(injection)));
   try {
     // open the connection with a Status call first, so that a kill by `onSent` does not hit the handshake
     await client.call('Maintenance/Status', {}, callTimeoutMs).finally(onSent);
-    return await maintenance.run(client, strike);
+    return await maintenance.run(client, injection);
   } finally {
     client.close();
   }
@@ -60,44 +60,44 @@ async function runAtVictim(
 
 const undisturbed =
   (maintenance: Maintenance): Inject =>
-  async (strike) => {
-    const detail = await runAtVictim(maintenance, strike).catch((error: unknown) => {
+  async (injection) => {
+    const detail = await runAtVictim(maintenance, injection).catch((error: unknown) => {
       throw new NotNowError(messageOf(error)); // another fault may have taken down the leader
     });
     return { detail, heal: async () => undefined };
   };
 
 /** Crashes the replica at the fault point, and returns the details for the report. */
-async function crashAtPoint(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
-  const { cluster } = strike;
-  await runAtVictim(maintenance, strike).catch(() => {});
+async function crashAtPoint(maintenance: Maintenance, injection: InjectionContext): Promise<string> {
+  const { cluster } = injection;
+  await runAtVictim(maintenance, injection).catch(() => {});
   // the crash may come after the response, because the member responds first and writes its database later
-  const isHit = await cluster.ended(victimOf(strike), writeBehindMs);
-  await cluster.kill(victimOf(strike));
+  const isHit = await cluster.ended(victimOf(injection), writeBehindMs);
+  await cluster.kill(victimOf(injection));
   return `${isHit ? 'at' : 'did not reach'} ${maintenance.point}`;
 }
 
 /** Kills the replica just after the maintenance request is sent, and returns the details for the report. */
-async function killSoon(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
-  const delayMs = Math.round(strike.scheduled.pick * killDelayMsMax);
+async function killSoon(maintenance: Maintenance, injection: InjectionContext): Promise<string> {
+  const delayMs = Math.round(injection.scheduled.pick * killDelayMsMax);
   let killed: Promise<void> | undefined;
-  const kill = (): void => void (killed = sleep(delayMs).then(() => strike.cluster.kill(victimOf(strike))));
-  const answer = await runAtVictim(maintenance, strike, kill).catch(() => undefined);
+  const kill = (): void => void (killed = sleep(delayMs).then(() => injection.cluster.kill(victimOf(injection))));
+  const answer = await runAtVictim(maintenance, injection, kill).catch(() => undefined);
   await killed;
   return answer === undefined ? `SIGKILL ${delayMs} ms into the call` : 'SIGKILL just after the answer';
 }
 
 const crashing =
   (maintenance: Maintenance): Inject =>
-  async (strike) => {
-    const { cluster, scheduled } = strike;
-    const victim = victimOf(strike);
+  async (injection) => {
+    const { cluster, scheduled } = injection;
+    const victim = victimOf(injection);
     // older versions lack the fault points
     const usesPoint = scheduled.strength < 0.5 && !cluster.runsOtherVersion(victim);
-    if (usesPoint) await arm(strike, victim, maintenance.point, 'panic');
+    if (usesPoint) await arm(injection, victim, maintenance.point, 'panic');
     cluster.expectEnd(victim);
     return {
-      detail: await (usesPoint ? crashAtPoint : killSoon)(maintenance, strike),
+      detail: await (usesPoint ? crashAtPoint : killSoon)(maintenance, injection),
       heal: () => cluster.start(victim),
     };
   };

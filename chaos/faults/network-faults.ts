@@ -31,14 +31,14 @@ function updateLinks(network: PeerNetwork, links: readonly Link[], active: Reado
 /** Returns a fault that sets the mode of the links that `which` selects. */
 const onLinks =
   (
-    which: (strike: InjectionContext) => Link[],
+    which: (injection: InjectionContext) => Link[],
     mode: LinkMode,
     delayMsOf: (strength: number) => number = () => 0,
   ): Inject =>
-  async (strike) => {
-    const network = strike.cluster.network!; // always set: these faults need a cluster that `kuorum chaos` started
-    const links = which(strike);
-    const delayMs = delayMsOf(strike.scheduled.strength);
+  async (injection) => {
+    const network = injection.cluster.network!; // always set: these faults need a cluster that `kuorum chaos` started
+    const links = which(injection);
+    const delayMs = delayMsOf(injection.scheduled.strength);
     const fault = { links, mode, delayMs };
     const active = activeFaults.get(network) ?? new Set<LinkFault>();
     activeFaults.set(network, active.add(fault));
@@ -53,29 +53,29 @@ const onLinks =
   };
 
 const others = ({ cluster, victims }: InjectionContext): string[] => othersThan(cluster, victims);
-const otherReplicaOf = (strike: InjectionContext): string => {
-  const candidates = others(strike);
-  return candidates[Math.floor(strike.scheduled.strength * candidates.length)] ?? victimOf(strike);
+const otherReplicaOf = (injection: InjectionContext): string => {
+  const candidates = others(injection);
+  return candidates[Math.floor(injection.scheduled.strength * candidates.length)] ?? victimOf(injection);
 };
 
-const dropBothWays = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');
+const dropBothWays = onLinks((injection) => bothWays(injection.victims, others(injection)), 'drop');
 
 /**
  * Cuts the victims off from the other replicas. If no fault-injecting proxies sit between the replicas, the victim
  * drops the messages itself.
  */
-export const partition: Inject = async (strike) => {
-  const { cluster } = strike;
-  if (cluster.network !== undefined) return dropBothWays(strike);
-  cluster.setCutOff(victimOf(strike), true);
-  return { detail: 'drop', heal: () => cluster.setCutOff(victimOf(strike), false) };
+export const partition: Inject = async (injection) => {
+  const { cluster } = injection;
+  if (cluster.network !== undefined) return dropBothWays(injection);
+  cluster.setCutOff(victimOf(injection), true);
+  return { detail: 'drop', heal: () => cluster.setCutOff(victimOf(injection), false) };
 };
-export const deaf = onLinks((strike) => across(others(strike), strike.victims), 'drop');
-export const mute = onLinks((strike) => across(strike.victims, others(strike)), 'drop');
-export const noLink = onLinks((strike) => bothWays([victimOf(strike)], [otherReplicaOf(strike)]), 'drop');
+export const deaf = onLinks((injection) => across(others(injection), injection.victims), 'drop');
+export const mute = onLinks((injection) => across(injection.victims, others(injection)), 'drop');
+export const noLink = onLinks((injection) => bothWays([victimOf(injection)], [otherReplicaOf(injection)]), 'drop');
 export const slowLink = onLinks(
-  (strike) => bothWays(strike.victims, others(strike)),
+  (injection) => bothWays(injection.victims, others(injection)),
   'delay',
   (strength) => 20 + Math.round(strength * 380),
 );
-export const resetLinks = onLinks((strike) => bothWays(strike.victims, others(strike)), 'reset');
+export const resetLinks = onLinks((injection) => bothWays(injection.victims, others(injection)), 'reset');

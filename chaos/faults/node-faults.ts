@@ -32,9 +32,9 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
  * Lists the pods before a node fault. The returned function reports which of them have moved since. With `waits`, that
  * function first waits until the node is marked unreachable and all pods that can move have moved.
  */
-async function followPods(strike: InjectionContext, waits: boolean): Promise<Injected['linger']> {
-  const { client, cluster, signal } = strike;
-  const node = victimOf(strike);
+async function followPods(injection: InjectionContext, waits: boolean): Promise<Injected['linger']> {
+  const { client, cluster, signal } = injection;
+  const node = victimOf(injection);
   const graceMs = cluster.layout.config.timeouts.nodeGracePeriod;
   const before = (await allPods(client)) ?? [];
   const moves = async () => {
@@ -51,7 +51,7 @@ async function followPods(strike: InjectionContext, waits: boolean): Promise<Inj
   };
 }
 
-type Change = (strike: InjectionContext, node: string) => Promise<unknown>;
+type Change = (injection: InjectionContext, node: string) => Promise<unknown>;
 
 /**
  * Returns a fault that makes a node unreachable.
@@ -59,15 +59,15 @@ type Change = (strike: InjectionContext, node: string) => Promise<unknown>;
  */
 const silencing =
   (detail: string, begin: Change, end: Change): Inject =>
-  async (strike) => {
-    const { web, scheduled, signal } = strike;
-    const node = victimOf(strike);
+  async (injection) => {
+    const { web, scheduled, signal } = injection;
+    const node = victimOf(injection);
     const waits = scheduled.entry.durationMs === undefined;
-    const linger = await followPods(strike, waits);
-    await begin(strike, node);
+    const linger = await followPods(injection, waits);
+    await begin(injection, node);
     const heal = async (): Promise<string | undefined> => {
       const problem = waits && !signal.aborted ? await web?.untilServes(node) : undefined;
-      await end(strike, node);
+      await end(injection, node);
       return problem ?? (web && recovered(web, node));
     };
     return { detail, linger, heal };
@@ -95,8 +95,8 @@ const cutNetwork = silencing(
  * Disconnects a node from the network. A simulated node has no network to cut, so it is paused instead, which looks the
  * same to the cluster.
  */
-export const cutNode: Inject = (strike) =>
-  (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);
+export const cutNode: Inject = (injection) =>
+  (injection.cluster.shellOf(victimOf(injection)).exists ? cutNetwork : pauseNode)(injection);
 
 /** Maps the uid of each web pod on the node to a string that changes when one of the pod's containers restarts. */
 async function containersOn(web: WebLoad, node: string): Promise<Map<string, string>> {
@@ -122,11 +122,11 @@ async function changedContainers(web: WebLoad, node: string, before: ReadonlyMap
   return changed.length === 0 ? undefined : `${changed.length} containers did not survive the restart of their kubelet`;
 }
 
-export const killKubelet: Inject = async (strike) => {
-  const { cluster, web } = strike;
-  const victim = victimOf(strike);
+export const killKubelet: Inject = async (injection) => {
+  const { cluster, web } = injection;
+  const victim = victimOf(injection);
   const before = web && (await containersOn(web, victim).catch(postpone));
-  const linger = await followPods(strike, false);
+  const linger = await followPods(injection, false);
   await cluster.killNode(victim, true);
   return {
     detail: 'SIGKILL to the kubelet',

@@ -29,10 +29,10 @@ export async function runningPods(
 
 const namespaceOf = ({ scheduled }: InjectionContext): string => scheduled.entry.namespace ?? 'default';
 
-export const killPods: Inject = async (strike) => {
-  const resource = strike.client.resource(pods);
-  const kill = (name: string) => ifFound(resource.delete(name, namespaceOf(strike), { gracePeriodSeconds: 0 }));
-  const results = await Promise.allSettled(strike.victims.map(kill));
+export const killPods: Inject = async (injection) => {
+  const resource = injection.client.resource(pods);
+  const kill = (name: string) => ifFound(resource.delete(name, namespaceOf(injection), { gracePeriodSeconds: 0 }));
+  const results = await Promise.allSettled(injection.victims.map(kill));
   const failed = results.find((result) => result.status === 'rejected');
   if (!results.some((result) => result.status === 'fulfilled' && result.value)) {
     if (failed) postpone(failed.reason);
@@ -50,14 +50,14 @@ type Undo = () => Promise<unknown>;
  */
 const onNodes =
   (detail: string, begin: (pod: Pod, node: NodeShell) => Promise<Undo>): Inject =>
-  async (strike) => {
+  async (injection) => {
     const undos: Undo[] = [];
     const heal = async (): Promise<undefined> => void (await Promise.all(undos.map((undo) => undo())));
     try {
-      for (const name of strike.victims) {
-        const pod = await ifFound(strike.client.resource(pods).get(name, namespaceOf(strike))).catch(postpone);
+      for (const name of injection.victims) {
+        const pod = await ifFound(injection.client.resource(pods).get(name, namespaceOf(injection))).catch(postpone);
         if (pod === undefined) throw new NotNowError(`${name} is gone`);
-        const node = strike.cluster.shellOf(pod.spec?.nodeName ?? '');
+        const node = injection.cluster.shellOf(pod.spec?.nodeName ?? '');
         if (!node.exists || (await node.signalContainers(containersOf(pod), '0')) === 0)
           throw new NotNowError(`${name} has no process on this machine: it is simulated, or its containers are down`);
         const undo = await begin(pod, node);

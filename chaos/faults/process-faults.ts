@@ -8,24 +8,24 @@ export const kill: Inject = async ({ cluster, victims }) => {
   return { detail: 'SIGKILL', heal: () => cluster.restart(victims) };
 };
 
-export const stop: Inject = async (strike) => {
-  const { cluster, victims } = strike;
-  await cluster.stop(victimOf(strike));
+export const stop: Inject = async (injection) => {
+  const { cluster, victims } = injection;
+  await cluster.stop(victimOf(injection));
   return { detail: 'SIGTERM', heal: () => cluster.restart(victims) };
 };
 
-export const pause: Inject = async (strike) => {
-  const { cluster } = strike;
-  const victim = victimOf(strike);
+export const pause: Inject = async (injection) => {
+  const { cluster } = injection;
+  const victim = victimOf(injection);
   if (!cluster.isRunning(victim)) throw new NotNowError(`${victim} is not running`);
   await cluster.pause(victim);
   return { detail: 'SIGSTOP', heal: () => cluster.resume(victim) };
 };
 
-export const changeVersion: Inject = async (strike) => {
-  const { cluster, scheduled } = strike;
-  const victim = victimOf(strike);
-  const injected = await (scheduled.strength < 0.5 ? stop : kill)(strike);
+export const changeVersion: Inject = async (injection) => {
+  const { cluster, scheduled } = injection;
+  const victim = victimOf(injection);
+  const injected = await (scheduled.strength < 0.5 ? stop : kill)(injection);
   cluster.switchVersion(victim);
   return {
     ...injected,
@@ -56,9 +56,9 @@ export const cutReplicaPower: Inject = async ({ cluster, victims, scheduled }) =
  * Replaces a member whose disk is lost.
  * The disk held acknowledged entries, so the replica must not rejoin as the same member.
  */
-export const replace: Inject = async (strike) => {
-  const { cluster } = strike;
-  const victim = victimOf(strike);
+export const replace: Inject = async (injection) => {
+  const { cluster } = injection;
+  const victim = victimOf(injection);
   await cluster.kill(victim);
   deleteFolder(cluster.place(victim).dir);
   return {
@@ -76,9 +76,9 @@ export const replace: Inject = async (strike) => {
 
 const clockShiftsMs = [-3_600_000, 3_600_000, -10_000, 10_000, -1500, 1500, -86_400_000, 86_400_000];
 
-export const jumpClock: Inject = async (strike) => {
-  const { cluster, scheduled } = strike;
-  const victim = victimOf(strike);
+export const jumpClock: Inject = async (injection) => {
+  const { cluster, scheduled } = injection;
+  const victim = victimOf(injection);
   const shiftMs = clockShiftsMs[Math.floor(scheduled.strength * clockShiftsMs.length)]!;
   cluster.shiftClock(victim, shiftMs);
   return {

@@ -159,7 +159,7 @@ export class Load {
     const end = this.recorder.operations.at(-1)!.outcome;
     const revision = end.status === 'ok' ? end.response.revision : 0;
     while (this.truth.lastRevision < revision && !isOver()) await sleep(20);
-    const silent = await Promise.all(this.#etcdWatchers.map((watcher) => watcher.comeTo(revision, isOver)));
+    const silent = await Promise.all(this.#etcdWatchers.map((watcher) => watcher.catchUp(revision, isOver)));
     const problems = silent.filter((problem) => problem !== undefined);
     if (this.truth.lastRevision >= revision) return problems;
     return [...problems, `the watch on all keys reached only revision ${this.truth.lastRevision} of ${revision}`];

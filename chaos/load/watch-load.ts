@@ -32,7 +32,7 @@ export class WatchLoadClient {
   #seen = 0;
   #at: number;
   #stopped = false;
-  /** set by `comeTo`, to keep the current watch open beyond its scheduled end */
+  /** set by `catchUp`, to keep the current watch open beyond its scheduled end */
   #stays = false;
   #open: { readonly watch: Watch; readonly stream: OpenWatch } | undefined;
   #cancel = (): void => {};
@@ -70,16 +70,16 @@ export class WatchLoadClient {
    * Checks at the end of the run that the open watch reaches `revision`, by events or a progress notification.
    * Returns the problem if it does not.
    */
-  async comeTo(revision: number, isOver: () => boolean): Promise<string | undefined> {
+  async catchUp(revision: number, isOver: () => boolean): Promise<string | undefined> {
     this.#stays = true;
-    const came = (): number => Math.max(0, ...(this.#open?.watch.responses ?? []).map((one) => one.revision));
-    while (came() < revision && !isOver()) {
+    const reached = (): number => Math.max(0, ...(this.#open?.watch.responses ?? []).map((one) => one.revision));
+    while (reached() < revision && !isOver()) {
       this.#open?.stream.requestProgress();
       await sleep(askEveryMs);
     }
-    if (came() >= revision) return undefined;
+    if (reached() >= revision) return undefined;
     const { id, member } = this.#open?.watch ?? { id: 'none', member: 'no replica' };
-    return `watch ${id} at ${member} is silent: it reached only revision ${came()} of ${revision}`;
+    return `watch ${id} at ${member} is silent: it reached only revision ${reached()} of ${revision}`;
   }
 
   /** Keeps a watch open for `forMs`. Resolves with the watch if it breaks earlier, otherwise with undefined. */

@@ -42,13 +42,13 @@ function endLink(layout: Layout): void {
 }
 
 /** Performs a membership change. Takes the cluster-wide change lease only if there is work to do, which is rare. */
-async function performMemberRequest(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
+async function performMemberRequest(host: Host, request: MemberRequest, what: string, log: Log): Promise<void> {
   const options = {
     ...optionsOfLink(host, what),
     turnTimeoutMs: retryMs,
     detail: (line: string) => log.info({}, line),
   };
-  if ((await planMemberRequest(host.layout(), wish, options)).length > 0) await changeInLink(host, wish, options);
+  if ((await planMemberRequest(host.layout(), request, options)).length > 0) await changeInLink(host, request, options);
 }
 
 const chooseVoters: Duty = (host, own, log) => {

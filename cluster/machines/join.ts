@@ -80,13 +80,13 @@ interface Checked {
 
 async function checkOffer(
   identity: Identity,
-  wish: Request,
+  request: Request,
   options: JoinOptions,
   say: ReportProgress,
 ): Promise<Checked> {
   const { token, own } = options;
   const fromMs = systemClock.nowMs();
-  const offer = await askInviter<Offer>(identity, token, wish);
+  const offer = await askInviter<Offer>(identity, token, request);
   const times = [offer.nowMs, fromMs, systemClock.nowMs()] as const;
   const table = checked(isTable, offer.table);
   const isReplica = table.machines.some(({ key, replicas }) => key === identity.key && replicas.length > 0);
@@ -155,12 +155,12 @@ export async function describeJoin(options: JoinOptions, say: ReportProgress): P
 
 async function enter(identity: Identity, options: JoinOptions, say: ReportProgress): Promise<Layout> {
   const { token, own } = options;
-  const wish = joinRequestOf(options);
-  const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...wish }, options, say);
+  const request = joinRequestOf(options);
+  const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...request }, options, say);
   const { dataDir } = config;
   const { table, addresses, pki } = await withPort(identity, listening, (place) => {
     writeWholeSync(askedFileOf(dataDir), hashOf(token.secret));
-    return askInviter<Admission>(identity, token, { service: 'admit', ...wish, ...place });
+    return askInviter<Admission>(identity, token, { service: 'admit', ...request, ...place });
   });
   const machines = { ...checked(isTable, table), own: identity.key };
   const layout = layoutOf({ ...config, machines });

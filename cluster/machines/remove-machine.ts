@@ -36,10 +36,10 @@ function removalOptions(host: Host, key: string): RunOptions {
 let changesUnderWay = 0;
 
 /** Performs a membership change in the link process, which must not end before the change has finished. */
-export async function changeInLink(host: Host, wish: MemberRequest, options: RunOptions): Promise<void> {
+export async function changeInLink(host: Host, request: MemberRequest, options: RunOptions): Promise<void> {
   changesUnderWay++;
   try {
-    await changeMembers(host.layout(), wish, options);
+    await changeMembers(host.layout(), request, options);
   } finally {
     changesUnderWay--;
   }

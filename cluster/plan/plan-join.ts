@@ -34,7 +34,7 @@ const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 /** Returns the machine table with the newcomer added, and the invitation marked as used. Throws to refuse the join. */
 export function planAdmission(
   key: string,
-  wish: OpeningMessage,
+  request: OpeningMessage,
   { invitation, nowMs, table, network, unreachedBy }: ObservedByInviter,
 ): { readonly table: MachineTable; readonly used: Invitation } {
   const again = 'Get a new one with `kuorum invite`';
@@ -43,13 +43,13 @@ export function planAdmission(
   if (usedBy !== key) throw new UserError(`the token was already used. ${again}`);
   if (nowMs >= untilMs) throw new UserError(`the token expired at ${rfc3339(untilMs)}. ${again}`);
   if (table.removed.includes(key)) throw new UserError(`this machine was removed from the cluster. ${again}`);
-  if (wish['version'] !== version) {
-    const theirs = JSON.stringify(wish['version'] ?? '').slice(0, 40);
+  if (request['version'] !== version) {
+    const theirs = JSON.stringify(request['version'] ?? '').slice(0, 40);
     throw new UserError(
       `the cluster runs Kuorum ${version}, and this machine has ${theirs}. Install the same version on both`,
     );
   }
-  const { name, nodeCount } = checked(isJoinRequest, wish);
+  const { name, nodeCount } = checked(isJoinRequest, request);
   const entered = withMachine(table, { name, nodeCount, key, isReplica }, network);
   // a replica that only some machines reach would be cut off if those machines failed
   if (unreachedBy !== undefined) {

@@ -27,8 +27,8 @@ export interface UpgradePlanInput {
  * restart first, because kubelets must not be newer than API servers. The leader is the last replica to restart, so
  * that the leadership moves only once. Stopped components stay down.
  */
-export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradePlanInput): Plan {
-  const { leader, reached = [], voting = [], allowsOutage } = wish;
+export function planUpgrade(layout: Layout, observed: Observed, input: UpgradePlanInput): Plan {
+  const { leader, reached = [], voting = [], allowsOutage } = input;
   const { processes, members, outdated, dueCertificates } = observed;
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
   if (paused.length > 0) throw new UserError(`Nothing was changed: ${paused.map(pausedText).join('. ')}`);

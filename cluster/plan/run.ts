@@ -83,15 +83,15 @@ export async function performSteps(steps: readonly Step[], run: Run): Promise<vo
 /** Observes the store, and returns the steps for a membership change. Changes nothing. */
 export const planMemberRequest = async (
   layout: Layout,
-  wish: MemberRequest,
+  request: MemberRequest,
   { changeTable }: RunOptions = {},
-): Promise<Step[]> => planMembers(wish, await observeMembers(layout, changeTable));
+): Promise<Step[]> => planMembers(request, await observeMembers(layout, changeTable));
 
-function leavingFor({ config }: Layout, wish: MemberRequest): ReplicaPlace[] {
+function leavingFor({ config }: Layout, request: MemberRequest): ReplicaPlace[] {
   const isLeaving = (key: string, { name }: ReplicaPlace): boolean =>
-    wish.do === 'remove-machine'
-      ? wish.key === key
-      : (wish.do === 'remove' || wish.do === 'replace') && wish.replica === name;
+    request.do === 'remove-machine'
+      ? request.key === key
+      : (request.do === 'remove' || request.do === 'replace') && request.replica === name;
   return (config.machines?.machines ?? []).flatMap(({ key, replicas }) =>
     replicas.map((number) => replicaPlace(config, number)).filter((place) => isLeaving(key, place)),
   );
@@ -103,12 +103,12 @@ function leavingFor({ config }: Layout, wish: MemberRequest): ReplicaPlace[] {
  */
 export const changeMembers = (
   layout: Layout,
-  wish: MemberRequest,
+  request: MemberRequest,
   options: RunOptions,
 ): Promise<ReadonlyMap<string, string>> =>
-  withRun(layout, { ...options, leaving: leavingFor(layout, wish) }, async (run) => {
+  withRun(layout, { ...options, leaving: leavingFor(layout, request) }, async (run) => {
     await run.lease.hold();
-    await performSteps(await planMemberRequest(layout, wish, options), run);
+    await performSteps(await planMemberRequest(layout, request, options), run);
     return run.oldData;
   });
 

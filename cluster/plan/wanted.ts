@@ -25,7 +25,7 @@ export interface UpOptions extends ClusterPlace, Choices {
 const anyPort = 0;
 
 /** The keys that an existing cluster cannot reset: its identity, its ranges, and its access to an external etcd. */
-const lastingKeys = /^(name|port|network\.(service|pod)Cidr|store\.(endpoints|caFile|certFile|keyFile))$/;
+const permanentKeys = /^(name|port|network\.(service|pod)Cidr|store\.(endpoints|caFile|certFile|keyFile))$/;
 
 /**
  * Returns the folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
@@ -122,7 +122,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   if (file === undefined) {
     const { given = {} } = last;
     const keys = existing === undefined ? '' : Object.keys(given).join(', ');
-    const needed = Object.keys(given).filter((key) => lastingKeys.test(key));
+    const needed = Object.keys(given).filter((key) => permanentKeys.test(key));
     const next =
       needed.length === 0
         ? 'An empty cluster.yaml resets them'

@@ -212,7 +212,7 @@ export class ClusterRecord {
     const objects = listed.filter((object) => !isKnown(object)).map(hideSecrets);
     const packed = packTogether(objects.map((object) => JSON.stringify(object)));
     for (const [i, object] of objects.entries()) this.#add(kind, object, packed[i] ?? '');
-    this.tell();
+    this.notify();
   }
 
   /** Records a new version of an object. `atMs` is the time of the change. */
@@ -231,7 +231,7 @@ export class ClusterRecord {
       const added = this.#add(kind, object, pack(text));
       this.#note(added, 'created', undefined, added.owners.length === 0, atMs);
     } else this.#replace(known, object, text, atMs);
-    this.tell();
+    this.notify();
   }
 
   remove(uid: string, atMs = this.#clock.nowMs()): void {
@@ -240,17 +240,17 @@ export class ClusterRecord {
     object.isDeleted = true;
     this.#versions.set(object.link.kind, this.versionOf(object.link.kind) + 1);
     this.#note(object, 'deleted', undefined, object.owners.length === 0, atMs);
-    this.tell();
+    this.notify();
   }
 
   /** Records a Kubernetes Event, which may explain an object's state. */
   putEvent(event: AnyObject): void {
     this.events.put(event);
-    this.tell();
+    this.notify();
   }
 
   /** Notifies the listeners. Callers also use it when data that is not part of this record has changed. */
-  tell(): void {
+  notify(): void {
     for (const listener of this.#listeners) listener();
   }
 
@@ -315,7 +315,7 @@ export class ClusterRecord {
     this.#changeBytes += added.reduce((sum, change) => sum + bytesOf(change), 0);
     this.#beginMs = Math.min(this.#beginMs, past.#beginMs);
     this.#dropOld(this.#clock.nowMs());
-    this.tell();
+    this.notify();
   }
 
   #replace(known: Recorded, object: AnyObject, text: string, atMs: number): void {

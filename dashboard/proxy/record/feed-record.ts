@@ -192,7 +192,7 @@ export class RecordFeed implements FeedState {
       const all = Promise.all(kinds.map((kind) => this.#follow(kind)));
       await Promise.race([all, sleep(slowKindMs, systemClock, signal).catch(() => {})]);
       this.#isReady ||= first.length > 0 && first.every(({ id }) => this.#running.has(id) || this.#refused.has(id));
-      this.#record.tell();
+      this.#record.notify();
       await all;
       if (!this.#hasPast && kinds.length > 0) await this.#readPast(kinds, signal);
       const ids = new Set(kinds.map(({ id }) => id));
@@ -218,7 +218,7 @@ export class RecordFeed implements FeedState {
     // if a kind's history cannot be read, its record starts at the present
     if (from > 0) await Promise.allSettled(kinds.map(read));
     this.#hasPast = true;
-    this.#record.tell();
+    this.#record.notify();
     releaseMemoryLater(signal);
   }
 
@@ -230,11 +230,11 @@ export class RecordFeed implements FeedState {
     return new Promise((resolve) => {
       this.#read(kind, controller.signal, resolve)
         .catch((error: unknown) => {
-          const isLasting =
+          const isPermanent =
             error instanceof ApiError && error.code >= 400 && error.code < 500 && ![401, 429].includes(error.code);
-          if (isLasting) this.#refused.set(kind.id, messageOf(error));
+          if (isPermanent) this.#refused.set(kind.id, messageOf(error));
           else systemClock.after(retryMs, () => this.#definitionsChanged.ring());
-          if (isLasting && kind.id === 'pods' && !controller.signal.aborted) this.#retryPods(kind);
+          if (isPermanent && kind.id === 'pods' && !controller.signal.aborted) this.#retryPods(kind);
         })
         .finally(() => {
           this.#running.delete(kind.id);
