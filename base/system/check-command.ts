@@ -1,6 +1,5 @@
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { readPart } from '../files/read-part.ts';
 import { shellQuote } from '../text/shell-quote.ts';
 import { UserError } from '../user-error.ts';
 
@@ -21,7 +20,11 @@ function allows(file: string, mode: number): boolean {
 
 function firstLineOf(file: string): string {
   if (!allows(file, constants.R_OK)) return '';
-  return readPart(file, 0, firstLineBytesMax).toString().split('\n')[0]!;
+  const descriptor = openSync(file, 'r');
+  const bytes = Buffer.alloc(firstLineBytesMax);
+  const count = readSync(descriptor, bytes);
+  closeSync(descriptor);
+  return bytes.toString('utf8', 0, count).split('\n')[0]!;
 }
 
 function obstacleOf(program: string): UserError | undefined {

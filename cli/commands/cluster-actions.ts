@@ -44,7 +44,7 @@ import {
 import type { Layout } from '../../cluster/files.ts';
 import { checkCertificates } from '../doctor/certificate-check.ts';
 import { statusText } from '../status/status-text.ts';
-import { wantsJson } from './describe-command.ts';
+import { wantsJson } from '../wants-json.ts';
 import { keptVariablesLines } from './greeting.ts';
 
 /** Resolves a component's name: `leader` means the current leader's replica, and `2` means replica-2. */

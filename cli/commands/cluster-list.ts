@@ -8,7 +8,7 @@ import { forgetGoneClusters, knownClusters, runningComponents } from '../../clus
 import { hasLostProject, linkTarget, loadState, originOf } from '../../cluster/files.ts';
 import { canAsk, confirm } from '../ask.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
-import { wantsJson } from './describe-command.ts';
+import { wantsJson } from '../wants-json.ts';
 import { deleteCluster } from './reset.ts';
 
 interface Entry {

@@ -22,9 +22,3 @@ export const repeated = (value: string, earlier: readonly string[] = []): string
 /** Adds examples to a command's help, one on each line. */
 export const examples = (command: Command, lines: string): Command =>
   command.addHelpText('after', `\nExamples:\n${lines.replace(/^/gm, '  ')}`);
-
-/** True for `-o json`, false without the flag. Throws for any other format. */
-export function wantsJson(output: string | undefined): boolean {
-  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
-  return output === 'json';
-}

@@ -28,8 +28,8 @@ import { folderCluster } from '../choice/folder-cluster.ts';
 import { clusterOf, type KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { replicasOf } from '../dashboard/cluster-replicas.ts';
+import { wantsJson } from '../wants-json.ts';
 import { balancerOutage } from './balancer-outage.ts';
-import { wantsJson } from './describe-command.ts';
 
 export interface WhyFlags extends KubeAccess {
   readonly namespace?: string;

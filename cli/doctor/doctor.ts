@@ -29,7 +29,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 import { checkOpenFiles, checkProcessLimit } from '../../base/system/limit-checks.ts';
-import { wantsJson } from '../commands/describe-command.ts';
+import { wantsJson } from '../wants-json.ts';
 import { checkFolder } from './folder-check.ts';
 import * as machine from './machine-checks.ts';
 

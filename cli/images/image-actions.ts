@@ -14,10 +14,10 @@ import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
 import { isSudo, linkedClusters, refuseRootAt } from '../../cluster/files.ts';
-import { wantsJson } from '../commands/describe-command.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
+import { wantsJson } from '../wants-json.ts';
 
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: NamedImage): string => names.map(shortName).join(', ') || shortId(id);

@@ -9,7 +9,7 @@ import { usageHistory } from '../../client/usage/usage-history.ts';
 import { clusterOf, refusedAdvice, type KubeAccess } from '../choice/kube-access.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
-import { wantsJson } from '../commands/describe-command.ts';
+import { wantsJson } from '../wants-json.ts';
 import { lastOf, sparkLine, usageRows, type CurrentUsage, type UsageRow } from './usage-rows.ts';
 
 export interface TopFlags extends KubeAccess {
