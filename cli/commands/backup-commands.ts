@@ -26,7 +26,7 @@ async function addressOf(options: StoreOptions): Promise<StoreAddress> {
   const { checkAddress, storeAddress } = await import('../backup/store-connection.ts');
   const address = storeAddress(options, options.endpoints === undefined ? dataDirOf(options) : '');
   const warning = checkAddress(address, options, process.env);
-  if (warning !== undefined) notice(`${warning}`);
+  if (warning !== undefined) notice(warning);
   return address;
 }
 
