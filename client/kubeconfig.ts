@@ -80,8 +80,8 @@ export class KubeconfigError extends Error {
 }
 
 /**
- * Reads the connection settings of a kubeconfig's current context. Relative paths are resolved
- * from the kubeconfig's folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
+ * Reads the connection settings of a kubeconfig's current context. Relative paths are resolved from the kubeconfig's
+ * folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
  */
 export function loadKubeconfig(path: string): ClientConfig {
   return parseKubeconfig(textOf(path), path);

@@ -8,9 +8,7 @@ import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 const startRetryMsFirst = 2000;
 const remountMs = 250;
 
-/**
- * Records the waiting reason for the container's status, and the time of the next attempt.
- */
+/** Records the waiting reason for the container's status, and the time of the next attempt. */
 export function startFailed(
   record: PodRecord,
   container: Container,

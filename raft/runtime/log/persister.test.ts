@@ -25,7 +25,7 @@ void t.test('stop waits until the files that a restored snapshot outdates are re
     commit: { hardStateToWrite: nothing },
     enter: (action: () => void) => action(),
     onRestored: () => restored(),
-    onFailed: t.error,
+    onFailed: (error: unknown) => t.error(error),
   } as unknown as PersisterHost);
   persister.persist({ snapshot: { index: 9, term: 1 }, entries: [], afterAppend: [] } as never);
   t.ok(persister.isRestoring);

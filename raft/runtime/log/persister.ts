@@ -20,7 +20,7 @@ export interface PersisterHost {
 /** Writes a Ready to disk. Then sends the messages that had to wait for the write, and restores any snapshot. */
 export class Persister {
   readonly #host: PersisterHost;
-  /** Restores run one after another. This resolves when the last one has ended and removed the files that it outdates */
+  /** the chain of restores; resolves when the last one has ended and removed the files that it outdates */
   #restores: Promise<void> = Promise.resolve();
   /** the index of the newest snapshot that the state machine has restored */
   #restoredTo: LogIndex = 0;
