@@ -1,5 +1,8 @@
 import { statSync } from 'node:fs';
 
+const saysMissing = (error: unknown): boolean =>
+  ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
+
 /**
  * True only if the system confirms that `path` does not exist. `!existsSync(path)` is also true if a folder is
  * inaccessible or a disk fails, so it cannot prove that data is lost.
@@ -9,7 +12,11 @@ export function isMissing(path: string): boolean {
     statSync(path);
     return false;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    return code === 'ENOENT' || code === 'ENOTDIR';
+    return saysMissing(error);
   }
+}
+
+/** For the `catch` of a file operation. Rethrows other errors, such as EMFILE, because the file may then exist. */
+export function undefinedIfMissing(error: unknown): undefined {
+  if (!saysMissing(error)) throw error;
 }

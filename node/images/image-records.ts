@@ -1,5 +1,6 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { objectIn } from '../../base/json-object.ts';
@@ -62,13 +63,8 @@ export class ImageRecords {
   }
 
   async #read(path: string): Promise<ImageRecord | undefined> {
-    try {
-      // an empty or truncated record counts as absent. A power failure may leave one if records are not durable
-      return objectIn(await readFile(path, 'utf8')) as ImageRecord | undefined;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+    // an empty or truncated record counts as absent. A power failure may leave one if records are not durable
+    return objectIn((await readFile(path, 'utf8').catch(undefinedIfMissing)) ?? '') as ImageRecord | undefined;
   }
 
   get(name: string): Promise<ImageRecord | undefined> {

@@ -4,6 +4,7 @@ import { chmod, mkdir, readFile, readdir, rename, stat, writeFile } from 'node:f
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import { objectIn } from '../../base/json-object.ts';
@@ -281,11 +282,7 @@ export class LayerStore {
   /** Takes the layer out of use by renaming its folder. The returned function deletes the files, which takes longer. */
   async takeAway(diffId: string): Promise<() => Promise<void>> {
     const aside = join(this.#folder, `.${hexOf(diffId)}.old-${randomBytes(4).toString('hex')}`);
-    try {
-      await rename(join(this.#folder, hexOf(diffId)), aside);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    }
+    await rename(join(this.#folder, hexOf(diffId)), aside).catch(undefinedIfMissing);
     return () => this.#removeTree(aside);
   }
 }

@@ -1,5 +1,6 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 
 const name = 'record.json';
@@ -17,7 +18,7 @@ export async function loadRecords(parent: string): Promise<{ records: unknown[];
   const records: unknown[] = [];
   const unfinished: string[] = [];
   for (const id of await readdir(parent)) {
-    const text = await readFile(join(parent, id, name), 'utf8').catch(() => '');
+    const text = (await readFile(join(parent, id, name), 'utf8').catch(undefinedIfMissing)) ?? '';
     try {
       records.push(JSON.parse(text));
     } catch {

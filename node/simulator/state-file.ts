@@ -1,5 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import type { Clock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 
@@ -25,13 +26,7 @@ export class StateFile<T> {
 
   /** Returns undefined if there is no file. If it is not JSON, the error names the file. */
   static async load<T>(path: string): Promise<T | undefined> {
-    let text: string;
-    try {
-      text = await readFile(path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+    const text = (await readFile(path, 'utf8').catch(undefinedIfMissing)) ?? '';
     // a power failure can leave the file empty or zero-filled. No container survives a power failure, so start without
     // state
     if (text === '' || text.includes('\0')) return undefined;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -43,9 +44,7 @@ const controllers = ['cpu', 'memory', 'pids'] as const;
 async function removeTree(folder: string): Promise<void> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   for (const entry of entries) if (entry.isDirectory()) await removeTree(join(folder, entry.name));
-  await rmdir(folder).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  });
+  await rmdir(folder).catch(undefinedIfMissing);
 }
 
 /** Creates a cgroup for each pod, as a child of the cgroup of the pod's QoS class, like Kubernetes' kubelet. */

@@ -1,5 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { namespaceMode, type IdMapping, type UserNamespace } from '../../cri/types.ts';
@@ -89,8 +90,7 @@ export class UserNamespaces {
     try {
       return (JSON.parse(readFileSync(this.#fileOf(uid), 'utf8')) as Mappings).uidMappings[0]?.hostId;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
+      return undefinedIfMissing(error);
     }
   }
 
@@ -102,8 +102,7 @@ export class UserNamespaces {
     try {
       return readdirSync(this.#podsDir);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw error;
+      return undefinedIfMissing(error) ?? [];
     }
   }
 }

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 
@@ -32,7 +33,8 @@ const isHeld = async (pid: string, device: string): Promise<boolean> =>
   (await readlink(`/proc/${pid}/fd/${holderFd}`).catch(() => '')) === device;
 
 async function holderIn(folder: string): Promise<{ readonly pid: string; readonly device: string } | undefined> {
-  const [pid = '', device = ''] = (await readFile(join(folder, holderFile), 'utf8').catch(() => '')).split(' ');
+  const text = await readFile(join(folder, holderFile), 'utf8').catch(undefinedIfMissing);
+  const [pid = '', device = ''] = text?.split(' ') ?? [];
   return pid !== '' && (await isHeld(pid, device)) ? { pid, device } : undefined;
 }
 
@@ -65,7 +67,7 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
 /** Releases the devices that `fileAsDevice` created for a pod. */
 export async function releaseDevices(podDir: string): Promise<void> {
   const parent = join(podDir, volumesFolder);
-  for (const name of await readdir(parent).catch(() => [])) {
+  for (const name of (await readdir(parent).catch(undefinedIfMissing)) ?? []) {
     const holder = await holderIn(join(parent, name));
     if (holder !== undefined) process.kill(Number(holder.pid));
   }

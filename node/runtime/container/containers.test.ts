@@ -1,11 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { utimesSync, writeFileSync } from 'node:fs';
+import { rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
-import { containerState } from '../../cri/types.ts';
+import { silentLog } from '../../../base/log.ts';
+import { containerState, sandboxState } from '../../cri/types.ts';
 import { Containers } from './containers.ts';
-import { saveRecord } from '../record-file.ts';
+import { Sandboxes } from '../pod/sandboxes.ts';
+import { loadRecords, saveRecord } from '../record-file.ts';
 
 void t.test('a container does not count as running if its start cannot be recorded', async (t) => {
   const folder = t.testdir();
@@ -37,4 +39,33 @@ void t.test('a lost container ends when the runtime finds it gone, and a later r
   });
   t.ok(finishedAtMs >= openedMs);
   t.hasStrict((await Containers.open(parts as never)).get('a'), { finishedAtMs, reason: 'Unknown' });
+});
+
+void t.test('a restart clears a container only if its record is absent or damaged, not if a read fails', async (t) => {
+  const folder = t.testdir({ absent: {}, empty: { 'record.json': '' }, unreadable: {} });
+  const file = join(folder, 'unreadable', 'record.json');
+  symlinkSync(file, file);
+  await t.rejects(loadRecords(folder), { code: 'ELOOP' });
+  rmSync(file);
+  await saveRecord(join(folder, 'unreadable'), { id: 'a' });
+  t.strictSame(await loadRecords(folder), { records: [{ id: 'a' }], unfinished: ['absent', 'empty'] });
+});
+
+void t.test('the runtime restarts although it cannot save what it finds, as on a full disk', async (t) => {
+  const folder = t.testdir({ containers: { a: {} }, sandboxes: { b: {} } });
+  await saveRecord(join(folder, 'containers', 'a'), { id: 'a', state: containerState.created });
+  await saveRecord(join(folder, 'sandboxes', 'b'), { id: 'b', state: sandboxState.ready, own: ['ipc'], ip: '' });
+  const partsIn = (name: string) => ({
+    folder: join(folder, name),
+    clock: systemClock,
+    log: silentLog,
+    // without its folder, a record cannot be saved
+    commands: { remove: async (id: string) => rmSync(join(folder, name, id), { recursive: true }) },
+    hostPorts: { close: () => {} },
+    network: { disconnect: async () => {} },
+  });
+  const sandboxes = await Sandboxes.open(partsIn('sandboxes') as never);
+  t.equal(sandboxes.get('b').state, sandboxState.notReady);
+  const containers = await Containers.open({ ...partsIn('containers'), sandboxes } as never);
+  t.equal(containers.get('a').state, containerState.exited);
 });

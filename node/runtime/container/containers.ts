@@ -1,5 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { sleep, type Clock } from '../../../base/clock.ts';
 import { removeFolder } from '../../../base/files/remove-folder.ts';
 import type { Log } from '../../../base/log.ts';
@@ -295,10 +296,15 @@ export class Containers {
       finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, an unknown exit time defaults to now
       ...(reason && { reason }),
     });
-    await saveRecord(this.folderOf(record.id), record).catch((error: unknown) => {
-      log.error({ err: error, container: record.id }, 'cannot save the exit status of a container');
-    });
+    await this.#saveExit(record);
     onEnd(record);
+  }
+
+  /** Never rejects, so that a node can end its containers, and restart, on a full disk. */
+  async #saveExit(record: ContainerRecord): Promise<void> {
+    await saveRecord(this.folderOf(record.id), record).catch((error: unknown) => {
+      this.#options.log.error({ err: error, container: record.id }, 'cannot save the exit status of a container');
+    });
   }
 
   /**
@@ -308,8 +314,8 @@ export class Containers {
   async #takeOver(record: ContainerRecord): Promise<void> {
     const sandbox = this.#options.sandboxes.records.get(record.sandboxId);
     if (record.state === containerState.running) {
-      const hasStarted = await readFile(join(this.folderOf(record.id), 'pid'), 'utf8').catch(() => '');
-      if (hasStarted !== '') this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
+      const pid = await readFile(join(this.folderOf(record.id), 'pid'), 'utf8').catch(undefinedIfMissing);
+      if (pid) this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
       else await this.#neverRan(record);
     } else if (record.state === containerState.created && sandbox?.state !== sandboxState.ready) {
       await this.#neverRan(record);
@@ -325,7 +331,7 @@ export class Containers {
       finishedAtMs,
       reason: 'StartError',
     });
-    await saveRecord(this.folderOf(record.id), record);
+    await this.#saveExit(record);
   }
 
   #writeBundle(

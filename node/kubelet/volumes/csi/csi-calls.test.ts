@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -183,4 +183,17 @@ void t.test('a kubelet that is killed while it unstages a volume finds the volum
   t.strictSame(found, [['kubernetes.io/csi/mock.test^disk']]);
   await volumes.start();
   t.strictSame(volumes.inUse, []);
+});
+
+void t.test('a volume stays staged if the record of another pod that uses it cannot be read', async (t) => {
+  const calls: string[] = [];
+  const { volumes, plug, describe, podDir } = await start(t, async (call) => void calls.push(call));
+  describe({ attachRequired: false });
+  await plug('mock.sock', 'id');
+  for (const uid of ['a', 'b']) await volumes.publishPersistent(podWith(uid, 'disk'), podDir(uid), claimed('disk'));
+  const record = join(podDir('b'), 'volumes/kubernetes.io~csi/disk/vol_data.json');
+  await rm(record);
+  await symlink(record, record);
+  await t.rejects(volumes.unpublishAll(podDir('a')), { code: 'ELOOP' });
+  t.notOk(calls.includes('unstage'));
 });

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { undefinedIfMissing } from '../../../../base/files/is-missing.ts';
 import { writeWhole } from '../../../../base/files/write-whole.ts';
 import { claimNameOf } from '../../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../../api/types/core-v1.ts';
@@ -153,7 +154,7 @@ export class CsiVolumes {
    * for example to renew a certificate.
    */
   async refresh(pod: Pod, podDir: string): Promise<void> {
-    const mounted = new Set(await readdir(podVolumes(podDir)).catch(() => []));
+    const mounted = new Set(await namesIn(podVolumes(podDir)));
     if (mounted.size === 0) return;
     for (const volume of pod.spec?.volumes ?? []) {
       const claimed = await this.#claimed(pod, volume);
@@ -286,7 +287,7 @@ export class CsiVolumes {
   /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
-    for (const name of await readdir(folder).catch(() => [])) {
+    for (const name of await namesIn(folder)) {
       const own = join(folder, name);
       const data = await readData(own);
       if (data !== undefined)
@@ -316,9 +317,9 @@ export class CsiVolumes {
   async #recorded(except = ''): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
     const names = new Set<string>();
-    for (const uid of await readdir(all).catch(() => [])) {
+    for (const uid of await namesIn(all)) {
       const folder = podVolumes(join(all, uid));
-      for (const name of await readdir(folder).catch(() => [])) {
+      for (const name of await namesIn(folder)) {
         const data = join(folder, name) === except ? undefined : await readData(join(folder, name));
         if (data !== undefined) names.add(uniqueVolumeName(data.driverName, data.volumeHandle));
       }
@@ -327,7 +328,9 @@ export class CsiVolumes {
   }
 }
 
+const namesIn = async (folder: string): Promise<string[]> => (await readdir(folder).catch(undefinedIfMissing)) ?? [];
+
 async function readData(folder: string): Promise<VolumeData | undefined> {
-  const text = await readFile(join(folder, dataFile), 'utf8').catch(() => '');
-  return text === '' ? undefined : (JSON.parse(text) as VolumeData);
+  const text = await readFile(join(folder, dataFile), 'utf8').catch(undefinedIfMissing);
+  return text ? (JSON.parse(text) as VolumeData) : undefined;
 }
