@@ -10,11 +10,23 @@ void t.test('splitName reads names with a port and a scheme', async (t) => {
   for (const bad of ['', ':80', 'ftp:web:21', 'a:b:c:d']) t.equal(splitName(bad), undefined, bad);
 });
 
-void t.test('proxyPath splits the path after /proxy, and does not decode the rest', async (t) => {
+void t.test('proxyPath splits the path after /proxy, and cleans the rest as kube-apiserver does', async (t) => {
   const pod = '/api/v1/namespaces/x/pods/web/proxy';
   t.strictSame(proxyPath(pod, true), { prefix: pod, rest: '' });
   t.strictSame(proxyPath(`${pod}/`, true), { prefix: pod, rest: '/' });
-  t.strictSame(proxyPath(`${pod}/a%2Fb/proxy/`, true), { prefix: pod, rest: '/a%2Fb/proxy/' });
+  const cases: Readonly<Record<string, string>> = {
+    '/a/proxy/': '/a/proxy/',
+    '/stats%2Fsummary': '/stats/summary', // the official Python client escapes slashes
+    '//metrics': '/metrics', // kr8s and pykube put a slash before their caller's path
+    '//': '/',
+    '/%2Fa%2F': '/a/',
+    '/a//b/./c/../d': '/a/b/d',
+    '/..%2F..%2Fa': '/a',
+    '/%61%3Fb%23c%20%252F%5C%C3%A4': '/a%3Fb%23c%20%252F%5C%C3%A4',
+  };
+  for (const [asked, rest] of Object.entries(cases)) {
+    t.strictSame(proxyPath(`${pod}${asked}`, true), { prefix: pod, rest }, asked);
+  }
   t.strictSame(proxyPath('/api/v1/nodes/n/proxy/pods', false), { prefix: '/api/v1/nodes/n/proxy', rest: '/pods' });
 });
 

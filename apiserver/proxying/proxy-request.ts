@@ -3,6 +3,7 @@ import { newMethodNotAllowed, newServiceUnavailable } from '../../api/meta/statu
 import { usageSelection } from '../../api/pods/usage-ranges.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { splitUri } from '../../base/http/split-uri.ts';
+import { requestPath } from '../egress/request-path.ts';
 import { forwardResponse, requestHeaders } from '../streams/forwarding.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';
@@ -21,12 +22,18 @@ interface ProxyPath {
   readonly rest: string;
 }
 
-/** Splits `/api/v1/namespaces/x/pods/web/proxy/a/b` into `…/proxy` and `/a/b`, without decoding. */
+/**
+ * Splits `/api/v1/namespaces/x/pods/web/proxy/a/b` into `…/proxy` and `/a/b`. Like kube-apiserver, it decodes and
+ * cleans the rest, and escapes it again. Clients send `/proxy/a%2Fb` and `/proxy//a/b` for `/a/b`.
+ */
 export function proxyPath(path: string, isNamespaced: boolean): ProxyPath {
   const parts = path.split('/');
   const end = isNamespaced ? 8 : 6;
-  const rest = parts.slice(end);
-  return { prefix: parts.slice(0, end).join('/'), rest: rest.length === 0 ? '' : `/${rest.join('/')}` };
+  const prefix = parts.slice(0, end).join('/');
+  if (parts.length <= end) return { prefix, rest: '' };
+  const decoded = decodeURIComponent(path.slice(prefix.length));
+  const clean = requestPath(decoded);
+  return { prefix, rest: decoded.endsWith('/') && clean !== '/' ? `${clean}/` : clean };
 }
 
 /** Rewrites a redirect or link that points at the backend, so that it goes through the proxy. */
@@ -70,7 +77,7 @@ const proxied =
     const { path, query } = splitUri(ctx.uri ?? ctx.info.path);
     const search = query === undefined ? '' : `?${query}`;
     const { prefix, rest } = proxyPath(path, entry.info.namespaced);
-    await admitConnect(request, `${entry.info.kind}ProxyOptions`, { path: rest });
+    await admitConnect(request, `${entry.info.kind}ProxyOptions`, { path: decodeURIComponent(rest) });
     if (entry.info.resource === 'nodes' && (await answerHistory(request, rest, query ?? ''))) return;
     const target = await targetOf(request);
     const url = `${target.scheme}://${target.authority}${rest}${search}`;

@@ -99,7 +99,7 @@ void t.test('proxies forward requests', { skip: address === undefined && 'no add
     t.match(await ask('GET', pod), { code: 301, location: `${pod}/` });
     t.match(await ask('GET', `${pod}/a%2Fb?c=d?e`), {
       code: 200,
-      body: '{"asked":"GET /a%2Fb?c=d?e","body":"","by":""}',
+      body: '{"asked":"GET /a/b?c=d?e","body":"","by":""}',
     });
     t.match(await ask('POST', `${root}/pods/http:web:${port}/proxy/x`, 'hello'), {
       code: 200,

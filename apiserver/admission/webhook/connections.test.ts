@@ -67,6 +67,8 @@ void t.test('webhooks can deny CONNECT requests such as exec, and change their o
   t.hasStrict(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodPortForwardOptions' }, object: { ports: [80] } });
   t.equal((await admin.request('GET', `${namespace}/pods/p:80/proxy/a/b`)).status, 403);
   t.hasStrict(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodProxyOptions' }, object: { path: '/a/b' } });
+  t.equal((await admin.request('GET', `${namespace}/pods/p:80/proxy//%61%2Fb%20c`)).status, 403);
+  t.hasStrict(hooks.seen.at(-1)?.review.request, { object: { path: '/a/b c' } }, 'the path is decoded');
   const heardBefore = asked.length;
   t.match(await connect('attach?stdout=true'), /^403 /);
   t.equal(asked.length, heardBefore, 'the denied request is not forwarded');
