@@ -50,6 +50,16 @@ for (const [name, objects] of Object.entries(mistakes)) {
     t.equal((await ask('DELETE', dns)).status, 200);
     for (const [path, object] of Object.entries(objects))
       t.equal((await ask('POST', path, { body: { metadata, ...object } })).status, 201);
+    await eventually('every quota is in force', async () => {
+      const limits = await cluster.kubectl([
+        'get',
+        'quota',
+        '-A',
+        '-o',
+        'jsonpath={range .items[*]}[{.status.hard}]{end}',
+      ]);
+      return !limits.includes('[]');
+    });
     await cluster.run('down');
     const { code, stdout, stderr } = await cluster.tryRun('up', '--detach');
     t.equal(code, 0, stderr);

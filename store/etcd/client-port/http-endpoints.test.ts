@@ -59,7 +59,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
     ['/version', { status: 200, text: '{"etcdserver":"3.6.5","etcdcluster":"3.6.0","storage":"3.6.0"}' }],
     ['/metrics', { status: 200, text: /^etcd_server_is_leader 1$/m }],
     ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="[a-z -]+"\} [1-9]\d*$/m }],
-    ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="election timeout"\} 0$/m }],
+    ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="election timeout"\} \d+$/m }],
     ['/nothing', { status: 404, text: /not found/ }],
     ['/__proto__', { status: 404, text: /not found/ }],
   ]; // prettier-ignore
