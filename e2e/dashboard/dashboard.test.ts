@@ -82,7 +82,7 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     const limited = await openDashboard(t, await server.kubeconfig('CN=ann'));
     const { page } = await openPage(browser, limited.newLink());
     await page.getByText('pods is forbidden').waitFor();
-    t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are well/);
+    t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are healthy/);
     await page.evaluate("location.hash = '#/list/pods?in=shop'");
     await page.getByText('pods cannot be shown').waitFor();
     await client.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
@@ -168,7 +168,7 @@ void t.test('the dashboard calls no stale state live', { skip: skipUnlessInstall
   await server.stop();
   const banner = page.getByRole('alert').getByText('The cluster has been unavailable');
   await banner.waitFor();
-  t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are well/);
+  t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are healthy/);
   await page.getByRole('link', { name: 'Namespaces' }).click();
   await page.getByText('namespaces cannot be shown').waitFor();
 

@@ -14,7 +14,7 @@ const summary = ({ problems: all, isReady, pods, objects, unchecked }: ProblemLi
   if (unchecked !== undefined) return 'The pods cannot be checked';
   const problems = all.filter(isFault);
   if (isReady && problems.length === 0) {
-    return objects === 1 ? 'The only object is well' : `All ${countText(objects)} objects are well`;
+    return objects === 1 ? 'The only object is healthy' : `All ${countText(objects)} objects are healthy`;
   }
   const bad = problems.filter(({ cause }) => cause.level === 'bad').length;
   const warnings = problems.length - bad;
