@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { sleep } from '../../base/clock.ts';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { searchPath } from '../../base/system/programs.ts';
 import { otherSystemSkipReason } from '../systems/other-system.ts';
@@ -16,6 +17,8 @@ import type { Outcome } from '../../testing/local-cluster.ts';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const env = { PATH: searchPath() };
 const timeoutMs = 300_000;
+const pauseMsMin = 500;
+const pauseMsMax = 4000;
 
 /** Returns tap's `skip` option for tests that need these machines: the reason, or false. */
 export const machinesSkipReason = (): false | string =>
@@ -157,11 +160,15 @@ export class TestMachine {
 
   /** Repeats a shell command until its output matches, and returns the output. */
   async until(line: string, expected: RegExp): Promise<string> {
-    for (const endMs = Date.now() + timeoutMs; ; await new Promise((resolve) => setTimeout(resolve, 700))) {
+    const startMs = Date.now();
+    for (;;) {
       const { stdout, stderr } = await this.run(line);
       if (expected.test(stdout)) return stdout.trim();
-      if (Date.now() > endMs)
+      const waitedMs = Date.now() - startMs;
+      if (waitedMs > timeoutMs)
         throw new Error(`${this.name}$ ${line} never printed ${expected}, but ${stdout}${stderr}`);
+      // poll less often in a long wait, because each try takes CPU time from the machines
+      await sleep(Math.min(pauseMsMax, pauseMsMin + waitedMs / 4));
     }
   }
 
