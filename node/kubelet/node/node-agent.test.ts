@@ -1,5 +1,6 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import { nodes } from '../../../client/resources.ts';
 import { startTestServer, testLog } from '../../../testing/api-server.ts';
 import { NodeAgent } from './node-agent.ts';
@@ -46,5 +47,48 @@ void t.test("a cloud provider's addresses stay, and cause no status updates", as
     input.nowMs += 10_000;
     await agent.updateStatus();
     t.strictSame(await client.resource(nodes).get(name), patched, name);
+  }
+});
+
+void t.test('while the API server is away, heartbeats back off and log each error once', async (t) => {
+  const clock = new TestClock();
+  const warnings: string[] = [];
+  let isAway = false;
+  let requests = 0;
+  const answer = async (): Promise<object> => {
+    requests++;
+    if (isAway) throw new Error('connection refused');
+    return {};
+  };
+  const agent = new NodeAgent({
+    statusUpdateMs: 10_000,
+    leaseMs: 10_000,
+    client: {
+      request: answer,
+      resource: () => ({ create: answer, get: answer, update: answer, patch: answer }),
+    } as never,
+    clock,
+    log: { info() {}, warn: ({ error }: { error: string }) => warnings.push(error) } as never,
+    input: () =>
+      ({ name: 'n', ips, machine: {}, runtimeVersion: '', images: [], pressures: new Set(), nowMs: 0 }) as never,
+    observed() {},
+  });
+  t.teardown(() => agent.stop());
+  await agent.start();
+  const requestsIn = async (seconds: number): Promise<number> => {
+    requests = 0;
+    for (let i = 0; i < seconds; i++) {
+      await new Promise(setImmediate);
+      clock.advance(1000);
+    }
+    return requests;
+  };
+  for (const outage of [1, 2]) {
+    await requestsIn(20);
+    isAway = true;
+    await requestsIn(30);
+    t.equal(await requestsIn(70), 20, 'the lease and the status are each tried once in 7 s');
+    t.equal(warnings.length, 2 * outage);
+    isAway = false;
   }
 });

@@ -45,7 +45,6 @@ function untilNext(periodMs: number, nowMs: number): number {
 const statusReportMs = 300_000;
 const retryMsFirst = 200;
 const retryMsMax = 7000;
-const retryMsAfterFailure = 1000;
 
 const resourceTexts = (resources: NodeStatus['capacity'] = {}): string[] =>
   Object.entries(resources)
@@ -98,17 +97,7 @@ export class NodeAgent {
 
   /** Resolves when the node is registered; retries until then. */
   async start(): Promise<void> {
-    const { clock, log } = this.#options;
-    const { signal } = this.#abort;
-    for (let delayMs = retryMsFirst; !signal.aborted; delayMs = Math.min(retryMsMax, delayMs * 2)) {
-      try {
-        await this.#register();
-        break;
-      } catch (error) {
-        log.warn({ error: messageOf(error) }, 'could not register the node with the API server; trying again');
-        await sleep(delayMs, clock, signal).catch(() => {});
-      }
-    }
+    await this.#retry('could not register the node with the API server', retryMsMax, () => this.#register());
     this.#loops = Promise.all([
       this.#each(this.#options.leaseMs, () => this.#renewLease()),
       this.#each(this.#options.statusUpdateMs, () => this.updateStatus()),
@@ -121,18 +110,29 @@ export class NodeAgent {
   }
 
   async #each(periodMs: number, action: () => Promise<void>): Promise<void> {
-    const { clock, log } = this.#options;
+    const { clock } = this.#options;
     const { signal } = this.#abort;
     while (!signal.aborted) {
+      await this.#retry("could not update the node's heartbeat", Math.min(periodMs, retryMsMax), action);
+      await sleep(untilNext(periodMs, clock.nowMs()), clock, signal).catch(() => {});
+    }
+  }
+
+  /** Repeats `action` with a back-off until it succeeds or the agent stops. Logs an error only when it changes. */
+  async #retry(failure: string, delayMsMax: number, action: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#options;
+    const { signal } = this.#abort;
+    let logged: string | undefined;
+    for (let delayMs = retryMsFirst; !signal.aborted; delayMs *= 2) {
       try {
         await action();
+        return;
       } catch (error) {
-        if (signal.aborted) return;
-        log.warn({ error: messageOf(error) }, "could not update the node's heartbeat; trying again");
-        await sleep(Math.min(periodMs, retryMsAfterFailure), clock, signal).catch(() => {});
-        continue;
+        const why = messageOf(error);
+        if (why !== logged && !signal.aborted) log.warn({ error: why }, `${failure}; trying again`);
+        logged = why;
+        await sleep(Math.min(delayMs, delayMsMax), clock, signal).catch(() => {});
       }
-      await sleep(untilNext(periodMs, clock.nowMs()), clock, signal).catch(() => {});
     }
   }
 
