@@ -133,3 +133,17 @@ void t.test('a container starts with the handler of its sandbox, even if the Run
   await actions.perform({ ...newRecord('u'), pod }, { sandboxes, containers: [] } as unknown as ObservedPod, start);
   t.strictSame(calls, ['ImageStatus', 'CreateContainer', 'StartContainer']);
 });
+
+void t.test('CSI volumes are refreshed although an earlier step of the refresh fails', async (t) => {
+  let refreshes = 0;
+  const actions = new PodActions({
+    clock: systemClock,
+    log: silentLog,
+    files: { podDir: () => '/nowhere' },
+    node: () => ({}),
+    userNamespaces: { giveFiles: () => Promise.reject(new Error('the disk is full')) },
+    csi: { refresh: async () => void refreshes++ },
+  } as unknown as PodActionsOptions);
+  await actions.refreshVolumes(newRecord('u'), {});
+  t.equal(refreshes, 1);
+});

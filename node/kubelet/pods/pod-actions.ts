@@ -22,6 +22,7 @@ import { earlierContainers, type EarlierContainer } from '../containers/earlier-
 import { StartError } from '../images/image-puller.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
 import type { LocalVolumes } from '../volumes/local-volumes.ts';
+import { tryEach } from '../volumes/try-each.ts';
 import { mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
@@ -155,10 +156,13 @@ export class PodActions {
       warn,
     };
     record.isEdited = false;
-    const refresh = refreshVolumes(context)
-      .then(() => userNamespaces.giveFiles(pod))
-      .then(() => expandLocalVolumes(this.#options, pod, podDir))
-      .then(() => csi?.refresh(pod, podDir))
+    const steps = [
+      () => refreshVolumes(context),
+      () => userNamespaces.giveFiles(pod),
+      () => expandLocalVolumes(this.#options, pod, podDir),
+      () => csi?.refresh(pod, podDir),
+    ];
+    const refresh = tryEach(steps, async (step) => step())
       .catch((error: unknown) => log.debug({ pod: keyOf(pod), error: messageOf(error) }, 'could not update a volume'))
       .finally(() => record.refreshes.delete(refresh));
     record.refreshes.add(refresh);

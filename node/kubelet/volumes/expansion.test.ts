@@ -33,3 +33,19 @@ void t.test('the claim of a local volume gets its new size once the volume has g
   t.strictSame(statuses, [{ capacity: { storage: '2Gi' }, conditions: [] }]);
   t.strictSame(reasons, ['FileSystemResizeSuccessful']);
 });
+
+void t.test('a claim that cannot be read does not block the expansion of the pod’s other claims', async (t) => {
+  const patched: string[] = [];
+  const volumes = ['lost', 'c'].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+  const options = {
+    client: { resource: () => ({ patch: (name: string) => patched.push(name) }) },
+    sources: {
+      claim: (_: string, name: string) => (name === 'c' ? claim : Promise.reject(new Error('forbidden'))),
+      volume: () => ({ spec: { capacity: { storage: '2Gi' }, local: { path: '/data' } } }),
+    },
+    recorder: { event() {} },
+  };
+  const expanded = expandLocalVolumes(options as never, { ...pod, spec: { containers: [], volumes } }, '/nowhere');
+  await t.rejects(expanded, /forbidden/);
+  t.strictSame(patched, ['c']);
+});

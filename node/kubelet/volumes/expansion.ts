@@ -9,6 +9,7 @@ import type { PodSources } from '../sources/pod-sources.ts';
 import { growFileSystem } from './local-device.ts';
 import { deviceFolderOf } from './loop-device.ts';
 import { isMounted } from './memory-volume.ts';
+import { tryEach } from './try-each.ts';
 
 const resizeConditions = new Set(['Resizing', 'FileSystemResizePending', 'ControllerResizeError', 'NodeResizeError']);
 const sizeOf = (capacity: Readonly<Record<string, string>> | undefined): number =>
@@ -80,16 +81,16 @@ export async function expandVolume(
 export async function expandLocalVolumes(options: ExpansionOptions, pod: Pod, podDir: string): Promise<void> {
   if (pod.status?.phase !== 'Running') return;
   const { sources } = options;
-  for (const own of pod.spec?.volumes ?? []) {
+  await tryEach(pod.spec?.volumes ?? [], async (own) => {
     const name = own.persistentVolumeClaim?.readOnly ? undefined : claimNameOf(pod, own);
     const claim = name === undefined ? undefined : await sources.claim(pod.metadata?.namespace ?? '', name);
-    if (!claim?.spec?.volumeName || sizeOf(claim.spec.resources?.requests) <= sizeOf(claim.status?.capacity)) continue;
+    if (!claim?.spec?.volumeName || sizeOf(claim.spec.resources?.requests) <= sizeOf(claim.status?.capacity)) return;
     const volume = await sources.volume(claim.spec.volumeName);
     const path = volume?.spec?.local?.path;
-    if (volume === undefined || path === undefined) continue;
+    if (volume === undefined || path === undefined) return;
     const folder = deviceFolderOf(podDir, own.name);
     await expandVolume(options, pod, { volume, claim }, async () => {
       if (await isMounted(folder)) await growFileSystem(path, folder);
     });
-  }
+  });
 }

@@ -197,3 +197,24 @@ void t.test('a volume stays staged if the record of another pod that uses it can
   await t.rejects(volumes.unpublishAll(podDir('a')), { code: 'ELOOP' });
   t.notOk(calls.includes('unstage'));
 });
+
+void t.test('a failing volume does not block the refresh and unmount of the pod’s other volumes', async (t) => {
+  const calls: string[] = [];
+  let broken = '';
+  const { volumes, plug, describe, podDir } = await start(t, async (call, volume) => {
+    if (volume === broken) throw new Error('the disk is gone');
+    calls.push(`${call} ${volume}`);
+  });
+  describe({ attachRequired: false, requiresRepublish: true });
+  await plug('mock.sock', 'id');
+  const names = ['a', 'b'];
+  const own = names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+  const pod: Pod = { metadata: { name: 'p', uid: 'p' }, spec: { containers: [], volumes: own } };
+  for (const name of names) await volumes.publishPersistent(pod, podDir('p'), claimed(name));
+  broken = 'a';
+  calls.length = 0;
+  await t.rejects(volumes.refresh(pod, podDir('p')));
+  await t.rejects(volumes.unpublishAll(podDir('p')));
+  t.strictSame(calls, ['publish b', 'unpublish b', 'unstage b']);
+  t.strictSame(volumes.inUse, ['kubernetes.io/csi/mock.test^a']);
+});

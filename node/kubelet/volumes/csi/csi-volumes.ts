@@ -14,6 +14,7 @@ import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
+import { tryEach } from '../try-each.ts';
 import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
 import { expandVolume } from '../expansion.ts';
@@ -156,10 +157,10 @@ export class CsiVolumes {
   async refresh(pod: Pod, podDir: string): Promise<void> {
     const mounted = new Set(await namesIn(podVolumes(podDir)));
     if (mounted.size === 0) return;
-    for (const volume of pod.spec?.volumes ?? []) {
+    await tryEach(pod.spec?.volumes ?? [], async (volume) => {
       const claimed = await this.#claimed(pod, volume);
       const wanted = claimed ? wantedOf(claimed) : volume.csi && inlineOf(pod, volume);
-      if (wanted === undefined || !mounted.has(wanted.name)) continue;
+      if (wanted === undefined || !mounted.has(wanted.name)) return;
       const mounting = await this.#mounting(pod, podDir, wanted);
       await this.#turns.run(uniqueNameOf(mounting), async () => {
         // the pod may have ended meanwhile
@@ -167,7 +168,7 @@ export class CsiVolumes {
         if (claimed) await this.#expand(pod, mounting, claimed);
         if (mounting.driver?.spec.requiresRepublish) await this.#publish(pod, mounting);
       });
-    }
+    });
   }
 
   /** Returns the claim and its bound volume. Undefined unless the pod's volume is a claim bound to a CSI volume. */
@@ -287,14 +288,14 @@ export class CsiVolumes {
   /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
-    for (const name of await namesIn(folder)) {
+    await tryEach(await namesIn(folder), async (name) => {
       const own = join(folder, name);
       const data = await readData(own);
       if (data !== undefined)
         await this.#turns.run(uniqueVolumeName(data.driverName, data.volumeHandle), () => this.#unpublish(own, data));
       await rmdir(join(own, 'mount')).catch(() => {});
       await rmdir(own).catch(() => {});
-    }
+    });
   }
 
   async #unpublish(folder: string, data: VolumeData): Promise<void> {
