@@ -1,8 +1,15 @@
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
 import { RestClient } from '../../../client/rest-client.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import { eventually } from '../../../testing/eventually.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import { containerState } from '../../cri/types.ts';
 import { startNode } from '../testing/node.ts';
+import { containerLogs } from './container-logs.ts';
 
 void t.test('a kubelet serves the log of a container that it has reported, even if its own watch lags', async (t) => {
   const ca = await TestCa.make();
@@ -21,4 +28,30 @@ void t.test('a kubelet serves the log of a container that it has reported, even 
   t.equal((await log()).status, 200);
   await eventually('the log has a line', async () => (await log()).text !== '');
   t.match((await log()).text, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z hello\n$/, 'a timestamp has nine digits');
+});
+
+void t.test('a followed log stays open while the runtime is unavailable, and ends with its container', async (t) => {
+  const logPath = join(t.testdir({ '0.log': '' }), '0.log');
+  let calls = 0;
+  const call = async (): Promise<object> => {
+    calls++;
+    if (calls === 2) throw new GrpcError(grpcCode.unavailable, 'the runtime restarts');
+    if (calls === 3) appendFileSync(logPath, '2026-01-02T03:04:05Z stdout F later\n');
+    if (calls === 4) throw new GrpcError(grpcCode.notFound, 'the container was removed');
+    return { status: { logPath, state: containerState.running } };
+  };
+  const pod = {
+    spec: { containers: [{ name: 'c' }] },
+    status: { containerStatuses: [{ name: 'c', containerID: 'x://1', state: { running: {} } }] },
+  };
+  const response = Object.assign(new PassThrough(), { headersSent: true });
+  await containerLogs({
+    options: { podNamed: async () => pod, cri: { call }, clock: systemClock },
+    request: { method: 'GET' },
+    response,
+    parts: ['containerLogs', 'default', 'a', 'c'],
+    query: new URLSearchParams('follow=true'),
+  } as never);
+  t.equal(String(response.read()), 'later\n');
+  t.ok(response.writableEnded);
 });

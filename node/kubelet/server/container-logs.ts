@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { containerState } from '../../cri/types.ts';
 import { type KubeletRequest, answerText } from './kubelet-request.ts';
@@ -60,8 +61,9 @@ async function isRunning(cri: Pick<CriClient, 'call'>, containerId: string): Pro
   try {
     const { status } = await cri.call('ContainerStatus', { containerId });
     return status.state === containerState.running;
-  } catch {
-    return false; // the container was removed
+  } catch (error) {
+    // containers keep running while their runtime restarts. After other errors, the container counts as removed
+    return error instanceof GrpcError && error.code === grpcCode.unavailable;
   }
 }
 
