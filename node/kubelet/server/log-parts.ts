@@ -3,12 +3,13 @@ import { open, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
 import { LineSplitter, type LogFile } from './log-file.ts';
 
 /** Returns the full paths of a log's parts (the files that log rotation has left), oldest first. */
 async function listParts(path: string): Promise<string[]> {
-  const names = await readdir(dirname(path)).catch(() => []);
+  const names = (await readdir(dirname(path)).catch(undefinedIfMissing)) ?? [];
   return partsOf(basename(path), names).parts.map((name) => join(dirname(path), name));
 }
 
@@ -28,7 +29,10 @@ export async function openNewest(path: string): Promise<OpenLog> {
   for (let tries = 1; ; tries++) {
     const before = await listParts(path);
     const file = await open(path, 'r');
-    const older = await listParts(path);
+    const older = await listParts(path).catch(async (error: unknown) => {
+      await file.close();
+      throw error;
+    });
     // retry if the log was rotated between the two listings, because `older` could then include the open file
     if (tries === openTriesMax || before.map(identityOf).join() === older.map(identityOf).join())
       return { file, older };

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { sleep, type Clock } from '../../../base/clock.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { LineReader, tailStart, type LogFile } from './log-file.ts';
 import { parseLogLine } from './log-line.ts';
 import type { LogOptions } from './log-options.ts';
@@ -120,7 +121,7 @@ async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<
     let wasReplaced = yield* linesOfFile(source, log.file, start.position, follow);
     while (wasReplaced && !source.signal.aborted) {
       const missed = await partsAfter(source.path, log);
-      const next = await openNewest(source.path).catch(() => undefined);
+      const next = await openNewest(source.path).catch(undefinedIfMissing);
       if (next === undefined) return; // the pod was deleted
       await log.file.close();
       log = next;

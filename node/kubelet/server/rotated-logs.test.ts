@@ -1,12 +1,13 @@
-import { appendFile, mkdtemp, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import type { Test } from 'tap';
-import { systemClock } from '../../../base/clock.ts';
+import { systemClock, type Clock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { LogOptions } from './log-options.ts';
+import { partsAfter } from './log-parts.ts';
 import { readLog } from './log-reader.ts';
 
 const line = (second: number, text: string): string => `2026-01-02T03:04:0${second}.000000000Z stdout F ${text}\n`;
@@ -27,8 +28,9 @@ async function read(
   path: string,
   options: Partial<LogOptions>,
   isRunning: () => Promise<boolean> = async () => false,
+  clock: Clock = systemClock,
 ): Promise<string> {
-  const source = { path, clock: systemClock, signal: AbortSignal.timeout(60_000), isRunning };
+  const source = { path, clock, signal: AbortSignal.timeout(60_000), isRunning };
   let out = '';
   const all = { follow: false, previous: false, timestamps: false };
   for await (const piece of readLog(source, { ...all, ...options })) out += piece.toString();
@@ -76,6 +78,24 @@ void t.test('readLog follows a log across rotations, even if it rotates twice be
     return checks < 5;
   };
   t.equal(await read(path, { follow: true, tailLines: 1 }, isRunning), '5 last words 7 last words 8 9');
+});
+
+void t.test('a failed read is not taken for a deleted log, or for a log without rotated files', async (t) => {
+  const path = await rotatedLog(t);
+  const replace = async (): Promise<boolean> => {
+    await rename(path, `${path}.20260102-030406`);
+    await writeFile(path, '');
+    return true;
+  };
+  // break the new file during the reader's pause after it has seen that file
+  let pauses = 0;
+  const after = (_: number, action: () => void) => {
+    const broken = ++pauses === 2 ? rm(path).then(() => symlink(path, path)) : Promise.resolve();
+    void broken.then(action);
+    return () => {};
+  };
+  await t.rejects(read(path, { follow: true }, replace, { ...systemClock, after }), { code: 'ELOOP' });
+  await t.rejects(partsAfter(join(path, '0.log'), { older: [] } as never), { code: 'ELOOP' });
 });
 
 const skip = process.platform !== 'linux' && 'needs /proc';
