@@ -1,6 +1,8 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { messageOf } from '../../../base/message-of.ts';
+import { ImageError } from '../image-error.ts';
 
 /** The files with the trusted certificates on different Linux distributions. */
 const bundles = [
@@ -11,10 +13,17 @@ const bundles = [
   '/etc/ssl/cert.pem',
 ];
 
+/** Throws for temporary errors, because the process keeps the list of CAs until it ends. */
+function throwIfTemporary(error: unknown): void {
+  if (!['EMFILE', 'ENFILE', 'ENOMEM', 'EIO'].includes((error as NodeJS.ErrnoException).code ?? '')) return;
+  throw new ImageError('unavailable', `cannot read the trusted certificates: ${messageOf(error)}`, { cause: error });
+}
+
 function readIfThere(path: string | undefined): string | undefined {
   try {
     return path ? readFileSync(path, 'utf8') : undefined;
-  } catch {
+  } catch (error) {
+    throwIfTemporary(error);
     return undefined;
   }
 }
@@ -22,7 +31,8 @@ function readIfThere(path: string | undefined): string | undefined {
 function filesIn(folder: string): string[] {
   try {
     return readdirSync(folder).map((name) => join(folder, name));
-  } catch {
+  } catch (error) {
+    throwIfTemporary(error);
     return [];
   }
 }

@@ -63,3 +63,9 @@ void t.test('userLogin accepts a byte order mark, and names an invalid file with
     auth: undefined,
   });
 });
+
+void t.test('userLogin names a file that it cannot read', async (t) => {
+  const root = t.testdir({ 'config.json': {} });
+  const found = await userLogin('quay.io', 'app', { HOME: root, DOCKER_CONFIG: root });
+  t.match(found?.note, /config\.json is ignored: EISDIR/);
+});

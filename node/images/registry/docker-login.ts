@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
@@ -92,8 +93,8 @@ async function loginFrom(config: DockerConfig, registry: string, repository: str
 }
 
 /**
- * Returns the credentials that `docker login` or `podman login` has stored for a repository. An invalid file is
- * skipped, because the pull may succeed without a login.
+ * Returns the credentials that `docker login` or `podman login` has stored for a repository. An invalid or
+ * unreadable file is skipped, because the pull may succeed without a login.
  */
 export async function userLogin(
   registry: string,
@@ -109,8 +110,9 @@ export async function userLogin(
   ];
   const unreadable: string[] = [];
   for (const source of [variable, ...files]) {
-    const text = source === variable ? environment[variable] : await readFile(source, 'utf8').catch(() => undefined);
     try {
+      const text =
+        source === variable ? environment[variable] : await readFile(source, 'utf8').catch(undefinedIfMissing);
       const config = parsed(text ?? '');
       const auth =
         source === variable

@@ -65,3 +65,8 @@ void t.test('missing certificate files cause an error, and no unhandled rejectio
   const root = t.testdir({ 'r.test': { 'hosts.toml': 'ca = "ca.crt"\nclient = "client.pem"\n' } });
   await t.rejects(hostsFor('r.test', [root]), { code: 'invalid', message: /ENOENT/ });
 });
+
+void t.test('a failed read of a registry’s folder is an error, because a pull would bypass its mirrors', async (t) => {
+  const root = t.testdir({ 'r.test': t.fixture('symlink', 'r.test') });
+  await t.rejects(hostsFor('r.test', [root]), { code: 'invalid', message: /ELOOP/ });
+});

@@ -105,7 +105,11 @@ export function hostsFolders(home = process.env['HOME'] || homedir()): string[] 
 export async function hostsFor(registry: string, folders: readonly string[]): Promise<RegistryHosts> {
   const own = [registry.replace(/:(\d+)$/, '_$1_'), registry].flatMap((name) => folders.map((f) => join(f, name)));
   for (const folder of [...own, ...folders.map((f) => join(f, '_default'))]) {
-    const names = await readdir(folder).catch(() => undefined);
+    const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+      // on many machines, only root may read /etc/docker
+      if (['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'].includes(error.code ?? '')) return undefined;
+      throw new ImageError('invalid', messageOf(error), { cause: error });
+    });
     if (names === undefined) continue;
     const path = join(folder, 'hosts.toml');
     try {

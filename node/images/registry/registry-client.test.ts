@@ -86,3 +86,9 @@ void t.test('a download gives up on a registry that keeps ending its responses e
   await t.rejects(fetched('ignores-ranges', 200), /ended early/);
   await t.rejects(fetched('wrong-content', 206), /does not match/);
 });
+
+const skip = process.platform !== 'linux' && 'needs /proc';
+void t.test('trustedAuthorities throws after an I/O error, because its result is cached', { skip }, async (t) => {
+  t.throws(() => trustedAuthorities({ SSL_CERT_FILE: '/proc/self/mem' }), { code: 'unavailable', message: /EIO/ });
+  t.doesNotThrow(() => trustedAuthorities({ SSL_CERT_DIR: t.testdir({ folder: {} }) }));
+});
