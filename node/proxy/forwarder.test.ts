@@ -1,5 +1,7 @@
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
@@ -82,4 +84,19 @@ void t.test('the built-in nameserver keeps its cluster IP while CoreDNS has no e
   t.strictSame(hostsOf('10.96.0.10', '10.244.1.3'), ['10.96.0.10']);
   t.strictSame(hostsOf('10.96.0.11'), ['10.96.0.11'], 'other Services without endpoints refuse connections');
   t.end();
+});
+
+void t.test('the route to a Service is added at the next write if `ip` could not start', async (t) => {
+  const folder = t.testdir({ input: '' });
+  writeFileSync(join(folder, 'ip'), `#!/bin/sh\ncat >>"\${0%/*}/input"\n`, { mode: 0o755 });
+  const { PATH } = process.env;
+  t.teardown(() => void (process.env['PATH'] = PATH));
+  const forwarder = new Forwarder(['IPv4'], silentLog);
+  const services = [{ spec: { clusterIP: '10.96.0.7', ports: [{ port: 80 }] } }];
+  const write = (): Promise<void> => forwarder.write([], { services, slicesOf: () => [], view: {} } as never);
+  process.env['PATH'] = `${folder}:${'/:'.repeat(1_000_000)}`;
+  await t.rejects(write(), { code: 'E2BIG' });
+  process.env['PATH'] = folder;
+  await write();
+  t.match(readFileSync(join(folder, 'input'), 'utf8'), /^route replace local 10\.96\.0\.7\/32 /);
 });

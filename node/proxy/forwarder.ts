@@ -158,11 +158,11 @@ export class Forwarder implements ServiceBackend {
       listener.close();
     }
     const before = this.#hosts;
-    this.#hosts = hosts;
     await ip([
       ...[...hosts].filter((host) => !before.has(host)).map((host) => route('replace', host)),
       ...[...before].filter((host) => !hosts.has(host)).map((host) => route('delete', host)),
     ]);
+    this.#hosts = hosts;
     for (const [key, port] of wanted) {
       const known = this.#listeners.get(key);
       if (known === undefined) this.#listeners.set(key, this.#listen(key, port));
