@@ -18,6 +18,8 @@ const connectionsMax = 4_000;
 const flowsMax = 4_096;
 const flowIdleMs = 60_000;
 const listenRetryMs = 2000;
+/** The keepalive probes of clients and endpoints reach only this process, so it sends its own to both. */
+const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 const keyOf = ({ protocol, host, port }: ForwardedPort): string => `${protocol} ${host} ${port}`;
 
@@ -53,11 +55,8 @@ function pick({ targets, isAffine }: ForwardedPort, client = ''): Target {
 }
 
 function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listener {
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    joinSockets(
-      client,
-      connect({ ...pick(listener.wanted, client.remoteAddress), allowHalfOpen: true, noDelay: true }),
-    );
+  const server = createServer(tcpOptions, (client) => {
+    joinSockets(client, connect({ ...pick(listener.wanted, client.remoteAddress), ...tcpOptions }));
   });
   server.maxConnections = connectionsMax;
   server.on('error', failed);

@@ -3,6 +3,7 @@ import type { IpFamily } from '../../base/net/ip-block.ts';
 import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { dialThrough } from './dial.ts';
 import { firstListener, listenerCount, originalDestination } from './outward-encoding.ts';
+import { clientOptions } from './relay.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
 export interface OutwardRelay {
@@ -49,7 +50,7 @@ export async function startOutwardRelay(proxySocket: string, addresses: readonly
     await Promise.all(closed);
   };
   const listen = ({ host, port }: Target): Promise<void> => {
-    const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void pass(client));
+    const server = createServer(clientOptions, (client) => void pass(client));
     servers.push(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);

@@ -21,6 +21,8 @@ export interface Relay {
 
 /** The maximum number of connections to each address, so that pods cannot use up the process' file descriptors. */
 const connectionsMax = 4000;
+/** Without keepalive probes, the idle connections of vanished clients would count toward a relay's limit forever. */
+export const clientOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -36,7 +38,7 @@ function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
 export async function startRelay({ addresses, socket }: RelayOptions): Promise<Relay> {
   const open = new Set<{ destroy(): void }>();
   const servers = addresses.map(() => {
-    const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
+    const server = createServer(clientOptions, (client) => {
       open.add(client);
       client.once('close', () => open.delete(client));
       joinSockets(client, connectUnix(socket, { allowHalfOpen: true }));

@@ -78,6 +78,8 @@ export class KubeletServer {
         rejectUnauthorized: false,
         headersTimeout: headersTimeoutMs,
         maxHeaderSize: headerBytesMax,
+        keepAlive: true, // or else the quiet streams of a vanished client would stay open forever
+        keepAliveInitialDelay: 180_000,
       },
       (request, response) => void this.#answer(request, response),
     );
