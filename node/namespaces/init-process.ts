@@ -114,11 +114,13 @@ export class InitProcess {
     if (pid === undefined) throw new Error('the init process has ended');
     const path = join(this.folder, name);
     rmSync(`${path}.pid`, { force: true });
+    // reserve disk space for the PID, because the init process cannot report that the disk is full
+    writeFileSync(`${path}.pid`, ' ');
     // the script may contain secrets, so its first command deletes its own file
     writeFileSync(path, `rm -f ./${name}\n${program}\n`, { mode: 0o600 });
-    // if root stops another user's cluster, that user's init process must be able to read the script
+    // if root stops another user's cluster, that user's init process must be able to use both files
     const { uid, gid } = statSync(this.folder);
-    if (process.getuid?.() === 0 && uid !== 0) lchownSync(path, uid, gid);
+    if (process.getuid?.() === 0 && uid !== 0) for (const file of [path, `${path}.pid`]) lchownSync(file, uid, gid);
     const commands = openSync(join(this.folder, 'commands'), constants.O_WRONLY | constants.O_NONBLOCK);
     writeSync(commands, `${name}\n`);
     closeSync(commands);

@@ -6,5 +6,5 @@ exec 3<>commands
 while :; do
   IFS= read -r program <&3 || continue
   sh "./$program" 3>&- &
-  echo $! >"$program.pid"
+  echo $! 1<>"$program.pid" # without truncation, which would free the space reserved for the PID
 done
