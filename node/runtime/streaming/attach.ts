@@ -44,7 +44,6 @@ export async function joinAttach(
     const stream = streams[name];
     if (stream !== undefined) await sendTo(stream, chunk, clock);
   };
-  process.listeners.add(listener);
   let leave = (): void => {};
   const left = new Promise<void>((resolve) => (leave = resolve));
   if (error.destroyed) leave();
@@ -57,6 +56,7 @@ export async function joinAttach(
     passInput(stdin, input);
   }
   if (resize !== undefined) void followSizes(resize, (size) => process.resize(size)).catch(() => {});
+  process.listeners.add(listener);
   try {
     await Promise.race([process.ended, left]);
   } finally {
