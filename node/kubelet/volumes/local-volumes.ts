@@ -10,6 +10,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
+import { tryEach } from './try-each.ts';
 
 function maybeReadLink(link: string): string | undefined {
   try {
@@ -107,17 +108,14 @@ export class LocalVolumes {
   async removeRequested(client: KubeClient, { metadata }: Node): Promise<void> {
     const names = removalsOf(metadata?.annotations, 'remove').filter((name) => !this.#removing.has(name));
     for (const name of names) this.#removing.add(name);
-    const errors: unknown[] = [];
-    for (const name of names) {
+    await tryEach(names, async (name) => {
       try {
         for (const folder of this.#folders) await removeFolder(join(folder, name));
         const annotations = { [removalAnnotation(name)]: 'removed' };
         await client.resource(nodes).patch(metadata?.name ?? '', 'merge', { metadata: { annotations } });
-      } catch (error) {
-        errors.push(error);
+      } finally {
+        this.#removing.delete(name);
       }
-      this.#removing.delete(name);
-    }
-    if (errors.length > 0) throw errors[0];
+    });
   }
 }
