@@ -274,3 +274,48 @@ void t.test('informer backs off while each watch ends with an ERROR event', asyn
   await informer.stop();
   test.ok(watches > 1 && watches < 10, `${watches} watches in 10 s`);
 });
+
+void t.test('informer backs off while each list succeeds and its watch expires at once', async (test) => {
+  const clock = new TestClock();
+  let lists = 0;
+  const resource = {
+    ref: configMaps,
+    list: async () => ({ metadata: { resourceVersion: String(++lists) }, items: [] }),
+    async *watch() {
+      yield { type: 'ERROR', object: { code: 410, reason: 'Expired', message: 'too old resource version' } };
+    },
+  } as unknown as ResourceClient<KubeObject>;
+  const informer = new ResourceInformer(resource, {}, { clock, random: seededRandom(1) });
+  informer.start();
+  while (clock.nowMs() < 10_000) {
+    await nextTurn();
+    clock.advance(100);
+  }
+  await informer.stop();
+  test.ok(lists > 1 && lists < 10, `${lists} lists in 10 s`);
+});
+
+void t.test('informer resumes a broken watch quickly, although lists had failed before it', async (test) => {
+  const clock = new TestClock();
+  let lists = 0;
+  const watchedAtMs: number[] = [];
+  const resource = {
+    ref: configMaps,
+    async list() {
+      if (++lists < 7) throw new Error('away');
+      return { metadata: { resourceVersion: '1' }, items: [] };
+    },
+    async *watch() {
+      if (watchedAtMs.push(clock.nowMs()) === 1) await sleep(2000, clock);
+      yield { type: 'ERROR', object: { code: 500, message: 'away' } };
+    },
+  } as unknown as ResourceClient<KubeObject>;
+  const informer = new ResourceInformer(resource, {}, { clock, random: seededRandom(1) });
+  informer.start();
+  while (watchedAtMs.length < 2) {
+    await nextTurn();
+    clock.advance(100);
+  }
+  await informer.stop();
+  test.ok(watchedAtMs[1]! - watchedAtMs[0]! < 2500, watchedAtMs.join());
+});

@@ -91,9 +91,10 @@ export class ListWatch<T extends KubeObject> {
     while (!signal.aborted) {
       let waitMs: number | undefined;
       try {
-        if (this.#resourceVersion === '') await this.#list(signal);
+        const needsList = this.#resourceVersion === '';
+        if (needsList) await this.#list(signal);
         const startedMs = this.#clock.monotonicMs();
-        await this.#watch(signal);
+        await this.#watch(signal, needsList);
         // Reset the backoff only if the watch lasted over a second, so that we do not spin if watches end at once.
         if (this.#clock.monotonicMs() - startedMs > 1_000) {
           this.#backoff.reset();
@@ -133,10 +134,9 @@ export class ListWatch<T extends KubeObject> {
     await this.#follower.complete?.(resourceVersion);
     this.#resourceVersion = resourceVersion;
     this.#failingSinceMs = undefined;
-    this.#backoff.reset();
   }
 
-  async #watch(signal: AbortSignal): Promise<void> {
+  async #watch(signal: AbortSignal, isAfterList: boolean): Promise<void> {
     const { controller: attempt, unlink } = linkedAbort([signal]);
     const startedMs = this.#clock.monotonicMs();
     let heardMs = startedMs;
@@ -167,7 +167,10 @@ export class ListWatch<T extends KubeObject> {
       }
     } finally {
       // a watch that lasted over a second counts as a success, even if it ends with an error
-      if (this.#clock.monotonicMs() - startedMs > 1_000) this.#failingSinceMs = undefined;
+      const hasLasted = this.#clock.monotonicMs() - startedMs > 1_000;
+      if (hasLasted) this.#failingSinceMs = undefined;
+      // a list alone does not reset the backoff: if each watch expires at once, we would list ten times a second
+      if (hasLasted && isAfterList) this.#backoff.reset();
       this.#isWatching = false;
       cancelIdle();
       unlink();
