@@ -151,3 +151,23 @@ void t.test('all dependents are deleted when many owners vanish together with th
   for (const name of names) store.delete(configMaps, 'default', name, undefined);
   await test.resolves(eventually('the dependent is deleted', () => listed(secrets).length === 0));
 });
+
+void t.test('retries for an owner kind that does not exist trigger discovery only once', async (test) => {
+  let aheadMs = 0;
+  let retries = 0;
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
+  /** each retry seems to come a minute after the previous one */
+  const onMessage = (_: unknown, text: string): void => {
+    if (!text.startsWith('sync failed')) return;
+    retries++;
+    aheadMs += 60_000;
+  };
+  const log: Log = { debug: onMessage, info() {}, error() {}, warn: onMessage, child: () => log };
+  const settings = { discoveryPeriodMs: 3_600_000 };
+  const { server, create } = await startCluster(test, { ...options, settings, clock, log });
+  const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Removed', name: 'owner', uid: 'no-such-uid' }];
+  create(secrets, { metadata: { name: 'dependent', ownerReferences } });
+  await eventually('nine attempts have failed', () => retries >= 9);
+  const discoveries = server.requests.filter((line) => line === 'GET /apis').length;
+  test.ok(discoveries <= 2, `${discoveries} discoveries, including the one at the start`);
+});

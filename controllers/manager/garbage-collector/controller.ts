@@ -28,7 +28,7 @@ const retryUnsynced = { requeueAfterMs: 200 };
  */
 const retryUnseen = { requeueAfterMs: 5_000 };
 /**
- * An owner reference with an unknown kind triggers API discovery, unless discovery ran within this time.
+ * An owner with an unknown kind triggers API discovery once, but not within this time after the last discovery.
  * (kube-controller-manager always waits for its next periodic discovery.)
  */
 const discoveryPauseMs = 1_000;
@@ -49,6 +49,8 @@ class GarbageCollector {
   readonly #examine: Reconciler;
   readonly #orphan: Reconciler;
   readonly #recorder: EventRecorder;
+  /** the owners that have triggered a discovery */
+  readonly #soughtOwners = new WeakSet<GraphNode>();
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
@@ -130,7 +132,7 @@ class GarbageCollector {
     const { isSynced } = this.#monitors;
     if (node.isDeletingDependents && !isSynced) return retryUnsynced;
     const isVirtual = node.ref === undefined;
-    const ref = node.ref ?? this.#resolve(node.identity.apiVersion, node.identity.kind);
+    const ref = node.ref ?? this.#resolve(node.identity, node);
     const live = await this.#read(ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) {
       // A virtual node is an owner known only from references. We searched only one dependent's namespace for it, so
@@ -181,16 +183,21 @@ class GarbageCollector {
     // We cannot look up a namespaced owner of a cluster-scoped dependent. Like Kubernetes, keep the dependent.
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
-    if (this.#graph.get(reference.uid)?.isGone) return { reference, state: 'dangling' };
-    const ref = this.#resolve(reference.apiVersion, reference.kind);
+    const owner = this.#graph.get(reference.uid);
+    if (owner?.isGone) return { reference, state: 'dangling' };
+    const ref = this.#resolve(reference, owner);
     return { reference, state: ownerState(reference, await this.#read(ref, namespace ?? '', reference.name)) };
   }
 
   /** Throws for an unknown kind, which discovery may find later. The queue then retries the object. */
-  #resolve(apiVersion: string, kind: string): ResourceRef {
+  #resolve({ apiVersion, kind }: Pick<OwnerReference, 'apiVersion' | 'kind'>, owner?: GraphNode): ResourceRef {
     const ref = this.#monitors.refOf(apiVersion, kind);
     if (ref) return ref;
-    if (this.#context.clock.monotonicMs() - this.#discoveredMs > discoveryPauseMs) this.#discovery.runSoon();
+    const isDue = this.#context.clock.monotonicMs() - this.#discoveredMs > discoveryPauseMs;
+    if (owner && isDue && !this.#soughtOwners.has(owner)) {
+      this.#soughtOwners.add(owner);
+      this.#discovery.runSoon();
+    }
     throw new Error(`API discovery has not found the owner kind ${apiVersion} ${kind}`);
   }
 
