@@ -88,3 +88,22 @@ void t.test('a new template ends the backoff of a failed pod', async (test) => {
   await eventually('the pod is replaced', () => live() !== undefined);
   test.equal(live()?.spec?.containers[0]?.image, 'web:2');
 });
+
+void t.test('the backoff of a failed pod is forgotten when its node is deleted', async (test) => {
+  const controllers = ['daemonset-controller'];
+  const startMs = systemClock.nowMs();
+  const clock = { ...systemClock, nowMs: () => startMs, monotonicMs: () => 0 }; // no backoff expires
+  const { store, create, patch, list } = await startCluster(test, { controllers, clock, leaderElect: false });
+  const spec = { selector: { matchLabels: { app: 'web' } }, template: template('web:1') };
+  create(daemonSets, { metadata: { name: 'agent' }, spec });
+  const live = () => list(pods).find(({ status }) => status?.phase !== 'Failed');
+  const desired = () => list(daemonSets)[0]?.status?.desiredNumberScheduled;
+  for (let round = 0; round < 2; round++) {
+    create(nodes, { metadata: { name: 'n1' } });
+    await eventually('a pod exists', () => live() !== undefined && desired() === 1);
+    patch(pods, live()?.metadata?.name ?? '', { status: { phase: 'Failed' } });
+    await test.resolves(eventually('the pod is replaced', () => live() !== undefined));
+    store.delete(nodes, '', 'n1', undefined);
+    await eventually('the controller has seen the deletion', () => desired() === 0);
+  }
+});

@@ -84,6 +84,8 @@ class Daemons {
     if (this.#written.isStale(set)) return undefined;
     // A new spec may fix the failed pods, so replace them without delay.
     if (set.status?.observedGeneration !== set.metadata?.generation) this.#retries.delete(key);
+    const retries = this.#retries.get(key);
+    for (const node of retries?.keys() ?? []) if (this.#nodes.get(node) === undefined) retries?.delete(node);
     const mayManage = this.owned.mayManage(key);
     const pods = await this.owned.claim(set);
     const revisions = await this.#history.list(set, matcherOf(set));
