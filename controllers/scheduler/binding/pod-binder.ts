@@ -106,7 +106,7 @@ export class PodBinder {
 
   async #bind(pod: Pod, node: string): Promise<void> {
     const { waiting, recorderOf, log } = this.#options;
-    const { uid = '' } = pod.metadata ?? {};
+    const { uid = '', name = '' } = pod.metadata ?? {};
     try {
       await this.#sendBinding(pod, node);
       waiting.remove(pod);
@@ -114,7 +114,8 @@ export class PodBinder {
       log.debug({ pod: keyOf(pod), node }, 'bound');
       recorderOf(pod).event(pods, pod, 'Normal', 'Scheduled', `Successfully assigned ${keyOf(pod)} to ${node}`);
     } catch (error) {
-      if (isNotFound(error)) {
+      // Admission can answer 404 too, for example for a missing namespace. The pod then still exists.
+      if (isNotFound(error) && messageOf(error).includes(`pods "${name}" not found`)) {
         this.#endReservations(uid, false);
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
