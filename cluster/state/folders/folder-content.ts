@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { readPart } from '../../../base/files/read-part.ts';
 
 import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/wal/record.ts';
@@ -27,6 +28,15 @@ export function namesIn(folder: string): string[] {
     return readdirSync(folder).sort();
   } catch {
     return []; // the folder is absent, a file, or unreadable. The code that opens it later reports the error
+  }
+}
+
+/** Like `namesIn`, but throws if the folder exists and cannot be read. For callers that act on an empty folder. */
+export function readNames(folder: string): string[] {
+  try {
+    return readdirSync(folder).sort();
+  } catch (error) {
+    return undefinedIfMissing(error) ?? [];
   }
 }
 

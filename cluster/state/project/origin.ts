@@ -1,10 +1,11 @@
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-values.ts';
 import { tableFileOf } from '../config/machine-table.ts';
+import { readNames } from '../folders/folder-content.ts';
 import { linkedFolders, resolveDataDir } from '../folders/linked-folder.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
@@ -52,8 +53,12 @@ export const projectOrigin = (folder: string): Origin => ({ links: realpathSync(
 /** True if the cluster's project was deleted, or was moved and `kuorum up` has not run in the new place. */
 export function hasLostProject(dataDir: string): boolean {
   const { links } = originOf(dataDir);
+  if (links === undefined) return false;
   // check every symlink, because an editor may have replaced the one to cluster.json with a file
-  return links !== undefined && ![resolveDataDir(links), ...linkedFolders(links)].some((to) => isSameFile(to, dataDir));
+  if ([resolveDataDir(links), ...linkedFolders(links)].some((to) => isSameFile(to, dataDir))) return false;
+  // the search above ignores errors. Throw them now, because `kuorum prune` deletes a cluster without a project
+  for (const name of readNames(links)) lstatSync(join(links, name), { throwIfNoEntry: false });
+  return true;
 }
 
 /** Like `hasLostProject`, but also true if access to the project is denied, as for a copy of another user's data. */
