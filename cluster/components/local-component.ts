@@ -1,12 +1,10 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../../base/clock.ts';
 import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog, setStderrPath, type Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { runtimeFolder } from '../../node/namespaces/node-script.ts';
 import { onMachine } from '../../node/runtime/on-machine.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { allReplicas, fleetName, type Layout, type NodePlace } from '../state/layout/layout.ts';
@@ -26,39 +24,11 @@ import { auditLogOf } from './log-export/log-names.ts';
 import { componentRestarter } from '../plan/start/restart-crashed.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf, type FlagReader } from './component-options.ts';
+import { folderGuard } from './folder-guard.ts';
 import { replicaHealer } from './replica-healer.ts';
 import { startLogRotation } from './log-rotation.ts';
 import { projectGuard } from './project-guard.ts';
 import { exitOnUncaughtError, runUntilSignal, type Part } from '../processes/lifecycle/process-life.ts';
-
-const folderCheckMs = 2000;
-
-/** The process keeps the working directory of `kuorum up`. If that is deleted, Node.js cannot start a thread. */
-function leaveDeletedFolder(): void {
-  try {
-    realpathSync.native('.');
-  } catch {
-    process.chdir('/');
-  }
-}
-
-/**
- * Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. A node with
- * its own namespaces also ends if the node's folder was deleted, because mounting a new folder needs new namespaces.
- */
-function folderGuard(layout: Layout, realNode?: NodePlace): Part {
-  let cancel = (): void => {};
-  const failed = new Promise<Error>((resolve) => {
-    cancel = systemClock.every(folderCheckMs, () => {
-      leaveDeletedFolder();
-      if (!existsSync(layout.stateFile))
-        resolve(new Error(`${layout.stateFile} was deleted, so this cluster no longer exists`));
-      else if (realNode && !existsSync(runtimeFolder))
-        resolve(new Error(`the node's files in ${realNode.dir} were deleted. Its next start recreates them`));
-    });
-  });
-  return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
-}
 
 /**
  * Restarts crashed components. The balancer (`front`) restarts all other components. The link process and the replicas
