@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { linkFileOf, readLinkFile } from '../state/config/machine-table.ts';
-import { namesIn } from '../state/folders/folder-content.ts';
+import { readNames } from '../state/folders/folder-content.ts';
 import { hashOf } from '../link/identity.ts';
 import type { Invitation } from '../link/token.ts';
 
@@ -14,7 +14,7 @@ export const findInvitation = (dataDir: string, secret: string): Invitation | un
   readLinkFile<Invitation>(fileOf(dataDir, hashOf(secret)));
 
 export const invitationsIn = (dataDir: string): Invitation[] =>
-  namesIn(folderOf(dataDir))
+  readNames(folderOf(dataDir))
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Invitation>(join(folderOf(dataDir), name)) ?? []);
 
