@@ -35,3 +35,16 @@ void t.test('a machine that announced a new archive is asked again if its list d
   await fetcher.follow();
   t.equal(calls, 3);
 });
+
+void t.test('a machine that cannot list its archives does not block those of other machines', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
+  const asked = new Set<string>();
+  const call = ({ key }: { key: string }) => {
+    asked.add(key);
+    return key === 'b' ? Promise.reject(new Error('a record is damaged')) : Promise.resolve([]);
+  };
+  const link = { table: { machines: [{ key: 'b' }, { key: 'c' }], own: 'a' }, isUp: () => true, call };
+  const fetcher = new ImageFetcher({ link, layout: () => layout } as unknown as Host);
+  for (let round = 0; round < 2; round++) await t.rejects(fetcher.follow(), /damaged/);
+  t.strictSame([...asked], ['b', 'c']);
+});

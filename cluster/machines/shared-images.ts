@@ -14,7 +14,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { linkFileOf, otherMachines, readLinkFile, type Machine } from '../state/config/machine-table.ts';
-import { namesIn } from '../state/folders/folder-content.ts';
+import { readNames } from '../state/folders/folder-content.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { ownProgram } from '../../base/own-program.ts';
 import { newSecret } from '../link/identity.ts';
@@ -54,7 +54,7 @@ const loadedAt = (layout: Layout): Map<string, number> =>
   new Map(readLinkFile<[string, number][]>(loadedFileOf(layout)));
 
 export const archivesOf = (layout: Layout): Archive[] =>
-  namesIn(folderOf(layout))
+  readNames(folderOf(layout))
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
 
@@ -149,10 +149,11 @@ export class ImageFetcher {
   /** Fetches the archives of each machine that has connected since we last asked it, and retries failed ones. */
   async follow(): Promise<void> {
     const { link } = this.#host;
-    for (const machine of otherMachines(link.table)) {
+    const followOne = async (machine: Machine): Promise<void> => {
       if (!link.isUp(machine)) this.#askAtMs.delete(machine.key);
       else if ((this.#askAtMs.get(machine.key) ?? 0) <= systemClock.monotonicMs()) await this.fetchFrom(machine);
-    }
+    };
+    await Promise.all(otherMachines(link.table).map(followOne));
   }
 
   fetchFrom(machine: Machine): Promise<void> {
