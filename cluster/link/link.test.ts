@@ -1,6 +1,6 @@
 import { ifError } from 'node:assert';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
@@ -270,4 +270,19 @@ void t.test('both sides of a pool report an invalid frame or message once, but n
   );
   await new StreamPool(() => Promise.resolve(dial(garbling)), onFault).pass(dial(echo), 'any');
   t.strictSame(faults, [frameFault], 'an invalid frame from the server');
+});
+
+void t.test('the link saves the table and the addresses again after a failed write', async (t) => {
+  const { a, table, folder } = await threeLinks(t);
+  const files = [tableFileOf(join(folder, 'a')), addressFileOf(join(folder, 'a'))] as const;
+  for (const file of files) {
+    rmSync(file, { force: true });
+    mkdirSync(file); // makes the write fail
+  }
+  t.throws(() => a.adopt({ ...table, version: 2 }));
+  a.learn([{ ...a.addresses[1]!, stamp: 100 }]);
+  for (const file of files) rmSync(file, { recursive: true });
+  await eventually('both files are written', () => files.every((file) => existsSync(file)));
+  t.hasStrict(JSON.parse(readFileSync(files[0], 'utf8')), { version: 2 });
+  t.match(readFileSync(files[1], 'utf8'), /"stamp": 100/);
 });

@@ -64,6 +64,7 @@ export interface LinkOptions {
 
 const dialMs = 4000;
 const interfacePollMs = 2000;
+const saveRetryMs = 2000;
 
 export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'addresses.json');
 
@@ -79,6 +80,8 @@ export class Link {
   #port: Port | undefined;
   /** the UDP socket that answers `kuorum machine find`; open only while at least one other machine is unreachable */
   #searchPort: UdpSocket | undefined;
+  /** the files whose last write has failed, as on a full disk */
+  readonly #unsaved = new Set<'table' | 'addresses'>();
   #cancels: (() => void)[] = [];
 
   constructor(options: LinkOptions) {
@@ -124,6 +127,7 @@ export class Link {
       systemClock.every(this.#tickMs(silentMs), tick),
       systemClock.every(interfacePollMs, () => this.learn([])),
       systemClock.every(interfacePollMs, followRemotes),
+      systemClock.every(saveRetryMs, () => this.#retrySaves()),
     ];
     tick();
   }
@@ -188,18 +192,17 @@ export class Link {
    */
   adopt({ id, version, machines, removed, recovery }: MachineTable): void {
     if (id !== this.#table.id || version <= this.#table.version) return;
-    const table = { id, version, machines, removed, ...(recovery && { recovery }), own: this.#table.own };
+    this.#table = { id, version, machines, removed, ...(recovery && { recovery }), own: this.#table.own };
     try {
-      saveTable(this.#options.dataDir, table);
+      this.#save('table');
     } finally {
-      this.#table = table; // even if the save has failed, as on a full disk
-      this.#followTable();
+      this.#followTable(); // even if the save has failed
     }
   }
 
   /** Merges the addresses in `heard` into the known ones, rechecks our own, and sends changes to the other machines. */
   learn(heard: readonly Address[]): void {
-    const { dataDir, host, log } = this.#options;
+    const { host, log } = this.#options;
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
@@ -213,9 +216,28 @@ export class Link {
     this.#file = { ...this.#file, addresses };
     for (const remote of this.#remotes.values()) remote.tell();
     try {
-      writeAddressFile(addressFileOf(dataDir), this.#file);
+      this.#save('addresses');
     } catch (error) {
       log.warn({ error: messageOf(error) }, 'cannot save the addresses of the machines');
+    }
+  }
+
+  #save(what: 'table' | 'addresses'): void {
+    const { dataDir } = this.#options;
+    this.#unsaved.add(what);
+    if (what === 'table') saveTable(dataDir, this.#table);
+    else writeAddressFile(addressFileOf(dataDir), this.#file);
+    this.#unsaved.delete(what);
+  }
+
+  #retrySaves(): void {
+    for (const what of this.#unsaved) {
+      try {
+        this.#save(what);
+        this.#options.onChange(); // the ports for other machines follow the saved table
+      } catch (error) {
+        this.#options.log.debug({ error: messageOf(error) }, `still cannot save the ${what} of the machines`);
+      }
     }
   }
 
