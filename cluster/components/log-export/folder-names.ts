@@ -17,7 +17,8 @@ export class FolderNames {
     const known = this.#known.get(folder);
     if (known?.mtimeMs === mtimeMs) return known.names;
     const names = namesIn(folder);
-    if (nowMs - mtimeMs > settledMs) this.#known.set(folder, { names, mtimeMs });
+    // `namesIn` also returns no names if the read has failed
+    if (names.length > 0 && nowMs - mtimeMs > settledMs) this.#known.set(folder, { names, mtimeMs });
     return names;
   }
 

@@ -1,4 +1,13 @@
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, copyFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  copyFileSync,
+} from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -223,4 +232,35 @@ void t.test('each warning about refused records gives the reason, also a delayed
     warnings,
     ['HTTP 401', 'HTTP 402'].map((why) => ({ records: 1, bytes: 0, parts: 0, why })),
   );
+});
+
+void t.test('a log that cannot be read causes a warning, and does not stop the export of others', async (t) => {
+  const dataDir = t.testdir();
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir });
+  mkdirSync(join(layout.logDir, 'a.log', 'not-a-file'), { recursive: true });
+  symlinkSync('b.log', join(layout.logDir, 'b.log'));
+  appendFileSync(join(layout.logDir, 'c.log'), 'readable\n');
+  const texts: string[] = [];
+  const warnings: unknown[] = [];
+  const abort = new AbortController();
+  const running = new LogExporter({
+    finder: new LogFinder(layout, ['components']),
+    facts: { resourceOf: () => Promise.resolve({}) },
+    collector: {
+      deliver(groups) {
+        texts.push(...groups.flatMap(({ records }) => records.map(({ text }) => text)));
+        return Promise.resolve({ type: 'taken', rejected: 0, why: '' });
+      },
+    },
+    attributes: {},
+    progress: { logs: {}, events: 0 },
+    save() {},
+    log: { ...silentLog, warn: (fields) => void warnings.push(fields) },
+    clock: systemClock,
+  }).run(abort.signal);
+  abort.abort();
+  await running;
+  t.strictSame(texts, ['readable']);
+  t.match(warnings, [{ error: /ELOOP/ }]);
+  t.equal(warnings.length, 1);
 });

@@ -69,6 +69,7 @@ export class LogExporter {
   /** the collector's reason for its latest refusal */
   #why = '';
   #warnedMs = -Infinity;
+  #warnedUnreadableMs = -Infinity;
 
   constructor(options: ExporterOptions) {
     this.#options = options;
@@ -128,8 +129,14 @@ export class LogExporter {
     this.#found = finder.find(clock.nowMs());
     const seen = new Map<string, Seen>();
     for (const { id, path } of this.#found) {
-      const stats = statSync(path, { throwIfNoEntry: false });
-      if (stats !== undefined) seen.set(id, { file: stats.ino, size: stats.size });
+      try {
+        const stats = statSync(path, { throwIfNoEntry: false });
+        if (stats !== undefined) seen.set(id, { file: stats.ino, size: stats.size });
+      } catch (error) {
+        this.#warnUnreadable(error);
+        const before = this.#seen.get(id);
+        if (before !== undefined) seen.set(id, before); // keeps the log's position
+      }
     }
     for (const [id, { file, size, isMissing }] of this.#seen) {
       if (seen.has(id)) continue;
@@ -154,7 +161,7 @@ export class LogExporter {
     });
     for (let i = 0; i < changed.length && batch.bytes < batchBytesMax; i++) {
       const log = changed[(this.#turn + i) % changed.length];
-      if (log !== undefined) await this.#read(log, batch);
+      if (log !== undefined) await this.#read(log, batch).catch((error: unknown) => this.#warnUnreadable(error));
     }
     this.#turn++;
     return batch;
@@ -200,6 +207,14 @@ export class LogExporter {
     } finally {
       cancel();
     }
+  }
+
+  /** Warns at most once a minute. Each round tries the log again. */
+  #warnUnreadable(error: unknown): void {
+    const { clock, log } = this.#options;
+    if (clock.monotonicMs() - this.#warnedUnreadableMs < warnAgainMs) return;
+    this.#warnedUnreadableMs = clock.monotonicMs();
+    log.warn({ error: messageOf(error) }, 'cannot read a log for the export; retrying');
   }
 
   /** Warns about lost logs, at most once a minute, because these warnings are exported too. */

@@ -82,3 +82,14 @@ void t.test('a reader that lags behind the rotation continues at the right line'
   t.strictSame(next(reused, `${second}.gz`, third), ['b1', true], 'a newer file has its inode');
   t.end();
 });
+
+for (const [kind, damaged] of Object.entries({ empty: '', 'filled with zeros': '\0'.repeat(100) })) {
+  void t.test(`a compressed file that is ${kind}, as after a power failure, does not block newer lines`, (t) => {
+    const path = join(t.testdir({ '0.log': 'new\n', '0.log.20260102-030401.gz': damaged }), '0.log');
+    const log = { path, older: () => [`${path}.20260102-030401.gz`] };
+    t.equal(readNextChunk(log, undefined, 0)?.bytes.toString(), 'new\n');
+    const lost = { file: 0, head: 'of a deleted file', offset: 3, atMs: 0 };
+    t.equal(readNextChunk(log, lost, 0)?.bytes.toString(), 'new\n');
+    t.end();
+  });
+}

@@ -43,15 +43,24 @@ const quietMs = 10_000;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
+/** Unpacks a file's start or all of it. A damaged file, as a power failure may leave it, counts as empty. */
+function unpacked(bytes: Buffer): Buffer {
+  try {
+    return gunzipSync(bytes, { finishFlush: constants.Z_SYNC_FLUSH });
+  } catch {
+    return Buffer.alloc(0);
+  }
+}
+
 const readAt = (path: string, offset: number): Buffer =>
   path.endsWith(compressed)
-    ? gunzipSync(readFileSync(path)).subarray(offset, offset + chunkBytesMax)
+    ? unpacked(readFileSync(path)).subarray(offset, offset + chunkBytesMax)
     : readPart(path, offset, chunkBytesMax);
 
 function headOf(path: string): string | undefined {
   if (find(path) === undefined) return undefined;
   const start = path.endsWith(compressed)
-    ? gunzipSync(readPart(path, 0, compressedHeadBytesMax), { finishFlush: constants.Z_SYNC_FLUSH })
+    ? unpacked(readPart(path, 0, compressedHeadBytesMax))
     : readPart(path, 0, headBytesMax);
   const [line = ''] = start.toString('latin1', 0, headBytesMax).split('\n');
   return createHash('sha1').update(line).digest('base64');
