@@ -8,7 +8,7 @@ const filesMax = 24;
  * re-execute themselves), or add hooks to tap's root test.
  */
 const needsOwnProcess =
-  /\bprocess\.(?!(ts|pid|ppid|platform|arch|getuid|execPath)\b)|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|^t\.(?!test\(|setTimeout\(\d)/m;
+  /\bprocess\.(?!(ts|pid|ppid|platform|arch|getuid|execPath)\b)|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|withMode|^t\.(?!test\(|setTimeout\(\d)/m;
 
 const topFolder = (file) => file.split('/')[0];
 
