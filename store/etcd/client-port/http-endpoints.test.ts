@@ -60,6 +60,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
     ['/metrics', { status: 200, text: /^etcd_server_is_leader 1$/m }],
     ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="[a-z -]+"\} [1-9]\d*$/m }],
     ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="election timeout"\} \d+$/m }],
+    ['/metrics', { status: 200, text: /^kuorum_raft_leader_changes_total\{reason="peer connection closed"\} 0$/m }],
     ['/nothing', { status: 404, text: /not found/ }],
     ['/__proto__', { status: 404, text: /not found/ }],
   ]; // prettier-ignore
