@@ -155,7 +155,7 @@ export class CsiVolumes {
    * for example to renew a certificate.
    */
   async refresh(pod: Pod, podDir: string): Promise<void> {
-    const mounted = new Set(await namesIn(podVolumes(podDir)));
+    const mounted = new Set(await readNames(podVolumes(podDir)));
     if (mounted.size === 0) return;
     await tryEach(pod.spec?.volumes ?? [], async (volume) => {
       const claimed = await this.#claimed(pod, volume);
@@ -288,7 +288,7 @@ export class CsiVolumes {
   /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
-    await tryEach(await namesIn(folder), async (name) => {
+    await tryEach(await readNames(folder), async (name) => {
       const own = join(folder, name);
       const data = await readData(own);
       if (data !== undefined)
@@ -318,9 +318,9 @@ export class CsiVolumes {
   async #recorded(except = ''): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
     const names = new Set<string>();
-    for (const uid of await namesIn(all)) {
+    for (const uid of await readNames(all)) {
       const folder = podVolumes(join(all, uid));
-      for (const name of await namesIn(folder)) {
+      for (const name of await readNames(folder)) {
         const data = join(folder, name) === except ? undefined : await readData(join(folder, name));
         if (data !== undefined) names.add(uniqueVolumeName(data.driverName, data.volumeHandle));
       }
@@ -329,7 +329,7 @@ export class CsiVolumes {
   }
 }
 
-const namesIn = async (folder: string): Promise<string[]> => (await readdir(folder).catch(undefinedIfMissing)) ?? [];
+const readNames = async (folder: string): Promise<string[]> => (await readdir(folder).catch(undefinedIfMissing)) ?? [];
 
 async function readData(folder: string): Promise<VolumeData | undefined> {
   const text = await readFile(join(folder, dataFile), 'utf8').catch(undefinedIfMissing);
