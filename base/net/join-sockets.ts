@@ -1,6 +1,12 @@
 import type { Socket } from 'node:net';
 
 /**
+ * The options of a TCP socket that is relayed to another one. The far end cannot detect a vanished peer, because its
+ * own connection ends at the relay, so the relay sends keep-alive probes.
+ */
+export const relayOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
+
+/**
  * Pipes two sockets into each other, with backpressure. Both must have `allowHalfOpen` set. It also forwards
  * half-closes and resets, so that clients notice a dead server at once. Either socket may already be closed, since one
  * can close while the other is still connecting.

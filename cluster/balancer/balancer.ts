@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
+import { relayOptions } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
@@ -30,11 +31,6 @@ export interface Balancer {
 }
 
 const connectionsMax = 10_000;
-/**
- * Enables TCP keep-alive to detect dead clients. The API servers cannot detect them, because their own TCP connections
- * end at the balancer.
- */
-const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 /** Proxies TCP between clients and live API servers. It does not terminate TLS. */
 class TcpBalancer {
@@ -53,7 +49,7 @@ class TcpBalancer {
     this.#options = options;
     this.#backends = options.backends().map(newBackend);
     const newServer = (): Server => {
-      const server = createServer(socketOptions, (client) => this.#accept(client));
+      const server = createServer(relayOptions, (client) => this.#accept(client));
       server.maxConnections = connectionsMax;
       keepDescriptorReserve(server, 'api', (reason) => options.log.warn({ reason }, 'refusing clients'));
       return server;

@@ -1,7 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
 import { FlowTable } from '../../base/net/flow-table.ts';
-import { joinSockets } from '../../base/net/join-sockets.ts';
+import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { searchPath } from '../../base/system/programs.ts';
 import { systemRandom } from '../../base/random.ts';
@@ -18,8 +18,6 @@ const connectionsMax = 4_000;
 const flowsMax = 4_096;
 const flowIdleMs = 60_000;
 const listenRetryMs = 2000;
-/** The keepalive probes of clients and endpoints reach only this process, so it sends its own to both. */
-const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 const keyOf = ({ protocol, host, port }: ForwardedPort): string => `${protocol} ${host} ${port}`;
 
@@ -55,8 +53,8 @@ function pick({ targets, isAffine }: ForwardedPort, client = ''): Target {
 }
 
 function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listener {
-  const server = createServer(tcpOptions, (client) => {
-    joinSockets(client, connect({ ...pick(listener.wanted, client.remoteAddress), ...tcpOptions }));
+  const server = createServer(relayOptions, (client) => {
+    joinSockets(client, connect({ ...pick(listener.wanted, client.remoteAddress), ...relayOptions }));
   });
   server.maxConnections = connectionsMax;
   server.on('error', failed);

@@ -1,9 +1,8 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
-import { abort, joinSockets } from '../../base/net/join-sockets.ts';
+import { abort, joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import { dialThrough } from './dial.ts';
 import { firstListener, listenerCount, originalDestination } from './outward-encoding.ts';
-import { clientOptions } from './relay.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
 export interface OutwardRelay {
@@ -50,7 +49,7 @@ export async function startOutwardRelay(proxySocket: string, addresses: readonly
     await Promise.all(closed);
   };
   const listen = ({ host, port }: Target): Promise<void> => {
-    const server = createServer(clientOptions, (client) => void pass(client));
+    const server = createServer(relayOptions, (client) => void pass(client));
     servers.push(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);

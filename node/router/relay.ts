@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { hostPort } from '../../base/net/host-port.ts';
-import { joinSockets } from '../../base/net/join-sockets.ts';
+import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 
 export interface RelayOptions {
@@ -21,8 +21,6 @@ export interface Relay {
 
 /** The maximum number of connections to each address, so that pods cannot use up the process' file descriptors. */
 const connectionsMax = 4000;
-/** Without keepalive probes, the idle connections of vanished clients would count toward a relay's limit forever. */
-export const clientOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -38,7 +36,7 @@ function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
 export async function startRelay({ addresses, socket }: RelayOptions): Promise<Relay> {
   const open = new Set<{ destroy(): void }>();
   const servers = addresses.map(() => {
-    const server = createServer(clientOptions, (client) => {
+    const server = createServer(relayOptions, (client) => {
       open.add(client);
       client.once('close', () => open.delete(client));
       joinSockets(client, connectUnix(socket, { allowHalfOpen: true }));
