@@ -34,12 +34,12 @@ void t.test('damageLines announces automatic healing only for replicas that need
 });
 
 void t.test('statusText lists the stopped components, unless this machine was removed', (t) => {
-  const textFor = (losses: string): string => {
+  const textFor = (isRemoved: boolean): string => {
     const front = { name: 'balancer', state: 'stopped', stopReason: 'it was killed', pid: null, residentBytes: null };
     const empty = { replicas: [], nodes: [], pulls: [], leaders: null, serviceUrl: null };
-    return statusText({ name: 'test', front, losses, ...empty } as unknown as ClusterStatus);
+    return statusText({ name: 'test', front, isRemoved, ...empty } as unknown as ClusterStatus);
   };
-  t.match(textFor('This machine cannot tell if the cluster serves, because no answer comes from a, b.'), /was killed/);
-  t.notMatch(textFor('This machine was removed from the cluster.'), /was killed/);
+  t.match(textFor(false), /was killed/);
+  t.notMatch(textFor(true), /was killed/);
   t.end();
 });

@@ -68,7 +68,8 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
 }
 
 /** Returns lines that list the stopped components, why they stopped, and how to start them. */
-function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [], losses }: ClusterStatus): string[] {
+function stopLines(status: ClusterStatus): string[] {
+  const { front, boundary, link, replicas, nodes, fleet, machines = [] } = status;
   const elsewhere = machines.flatMap((each) =>
     each.state === 'this machine' ? [] : [...each.replicas, ...each.nodes],
   );
@@ -77,9 +78,7 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
     ({ name }) => !elsewhere.includes(name),
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
-  // a machine that was removed or split off must stay down, and `losses` says why
-  const isRemoved = /^This machine (?!cannot tell)/.test(losses ?? '');
-  if (stopped.length === 0 || isRemoved) return [];
+  if (stopped.length === 0 || status.isRemoved) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // skip replicas that need a repair: `damageLines` prints the advice for them
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);

@@ -1,6 +1,6 @@
 import { rfc3339 } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
-import { removalReasonOf, isVoting, linkName, type Machine } from '../state/config/machine-table.ts';
+import { removalReasonOf, removedText, isVoting, linkName, type Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { answerOf, type RemoteResult } from '../link/asked.ts';
@@ -108,7 +108,8 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
   };
   const replicas = all.flatMap((share) => share.replicas).sort(byNumber);
   const [refusal] = [...others.values()].flatMap((asked) => (asked.state === 'refused' ? asked.why : []));
-  const dismissal = removalReasonOf(layout.config) ?? ([...others.values()].some(answerOf) ? undefined : refusal);
+  const removal = removalReasonOf(layout.config);
+  const dismissal = removal ?? ([...others.values()].some(answerOf) ? undefined : refusal);
   return {
     ...local,
     replicas,
@@ -117,6 +118,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     link,
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports, known.own),
+    isRemoved: removal !== undefined || dismissal === removedText,
     warnings: [...rivals, ...copyWarnings(reports, hostsOf), ...disagreements(table.machines, reports)],
   };
 }

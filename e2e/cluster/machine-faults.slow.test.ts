@@ -166,6 +166,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await d.ok('kuorum machine remove a'), /^Removed a with replica-1, node-1\./);
     await a.boot();
     t.match((await a.run('kuorum up --detach')).stderr, /this machine was removed from the cluster/);
+    t.equal(JSON.parse((await a.run('kuorum status -o json')).stdout).isRemoved, true);
     await a.ok('kuorum reset --yes');
     t.match(await joinBy(c, a, '--replica'), survives, 'its name is free again (k3s#802)');
   });

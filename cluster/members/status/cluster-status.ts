@@ -62,12 +62,14 @@ export interface ClusterStatus {
   readonly pulls: readonly PullProgress[];
   /**
    * the process that connects this machine with the others.
-   * This field and the next three are absent for a cluster of one machine
+   * This field and the next four are absent for a cluster of one machine
    */
   readonly link?: ProcessStatus;
   readonly machines?: readonly MachineStatus[];
   /** describes which machine failures the cluster can currently survive */
   readonly losses?: string;
+  /** true if this machine was removed or split off, and must stay down; `losses` then says why */
+  readonly isRemoved?: boolean;
   /** differences between the machines, and other problems that concern several of them */
   readonly warnings?: readonly string[];
 }
