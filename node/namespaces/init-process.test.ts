@@ -1,8 +1,9 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { processStartOf } from '../../base/system/process-table.ts';
 import { within } from '../../testing/within.ts';
 import { InitProcess, serve } from './init-process.ts';
 
@@ -26,4 +27,18 @@ void t.test('run fails instead of waiting forever if the disk has no room for th
     await once(child, 'exit');
     spawnSync('umount', ['-l', disk]);
   }
+});
+
+void t.test('prepare and kill do not take an unreadable record for an ended init process', async (t) => {
+  const init = new InitProcess(t.testdir({ ready: '' }));
+  const record = join(init.folder, 'first.json');
+  symlinkSync(record, record);
+  await t.rejects(init.kill(), { code: 'ELOOP' });
+  t.throws(() => init.prepare(''), { code: 'ELOOP' });
+  rmSync(record, { force: true });
+  writeFileSync(record, JSON.stringify({ pid: process.pid, started: processStartOf(process.pid) }));
+  t.throws(() => init.prepare(''), /is still running/, 'the read works again');
+  t.ok(existsSync(join(init.folder, 'ready')));
+  writeFileSync(record, '');
+  t.doesNotThrow(() => init.prepare(''), 'a power failure can leave the record empty');
 });

@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
@@ -66,21 +67,35 @@ export class InitProcess {
     this.folder = folder;
   }
 
-  /** Undefined if the namespaces and all their processes are gone. */
+  /**
+   * Undefined if the namespaces and all their processes are gone, or if the record cannot be read now. It never throws,
+   * because timers poll it.
+   */
   get pid(): number | undefined {
+    try {
+      return this.#readPid();
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Like `pid`, but throws if the record cannot be read, because the process may then be running. */
+  #readPid(): number | undefined {
     try {
       const { pid, started } = JSON.parse(readFileSync(this.#knownFile, 'utf8')) as Known;
       return processStartOf(pid) === started && processStateOf(pid) !== 'gone' ? pid : undefined;
-    } catch {
-      return undefined; // the process never ran
+    } catch (error) {
+      // a power failure can leave the record empty, and no process survives that
+      return error instanceof SyntaxError ? undefined : undefinedIfMissing(error);
     }
   }
 
   /**
    * Recreates the folder with the init process's script. If `program` is a function, it is called once the folder
-   * exists, so it may add files there.
+   * exists, so it may add files there. Throws if the process may still run, because only the folder can find it.
    */
   prepare(program: string | (() => string)): void {
+    if (this.#readPid() !== undefined) throw new Error(`the init process of ${this.folder} is still running`);
     rmSync(this.folder, { recursive: true, force: true });
     makeFolderSync(this.folder, 0o700);
     execFileSync('mkfifo', ['-m', '600', join(this.folder, 'commands')]);
@@ -110,7 +125,7 @@ export class InitProcess {
    * undefined if the script has already ended.
    */
   async run(name: string, program: string): Promise<number | undefined> {
-    const { pid } = this;
+    const pid = this.#readPid();
     if (pid === undefined) throw new Error('the init process has ended');
     const path = join(this.folder, name);
     rmSync(`${path}.pid`, { force: true });
@@ -127,14 +142,14 @@ export class InitProcess {
     for (;;) {
       const answer = existsSync(`${path}.pid`) ? readFileSync(`${path}.pid`, 'utf8') : '';
       if (answer.endsWith('\n')) return childOf(pid, Number(answer));
-      if (this.pid === undefined) throw new Error('the init process has ended');
+      if (this.#readPid() === undefined) throw new Error('the init process has ended');
       await sleep(pollMs);
     }
   }
 
   /** Kills all processes of the namespaces, like a power cut. Resolves when they are gone. */
   async kill(): Promise<void> {
-    const { pid } = this;
+    const pid = this.#readPid();
     if (pid === undefined) return;
     process.kill(pid, 'SIGKILL');
     while (processStateOf(pid) !== 'gone') await sleep(pollMs);
