@@ -1,6 +1,7 @@
 import { ifError } from 'node:assert';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
@@ -285,4 +286,20 @@ void t.test('the link saves the table and the addresses again after a failed wri
   await eventually('both files are written', () => files.every((file) => existsSync(file)));
   t.hasStrict(JSON.parse(readFileSync(files[0], 'utf8')), { version: 2 });
   t.match(readFileSync(files[1], 'utf8'), /"stamp": 100/);
+});
+
+const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'needs the right to mount';
+
+void t.test('a machine halts even if its disk is full', { skip }, async (t) => {
+  const dataDir = t.testdir();
+  t.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', dataDir]).status, 0);
+  try {
+    writeAddressFile(addressFileOf(dataDir), { port: 0, named: [], addresses: [] });
+    const { bavail, bsize } = statfsSync(dataDir);
+    writeFileSync(join(dataDir, 'filler'), Buffer.alloc(bavail * bsize));
+    t.equal(new Link({ dataDir, log: silentLog } as LinkOptions).halt('it is a copy'), 'it is a copy');
+    t.equal(haltOf(dataDir), '');
+  } finally {
+    spawnSync('umount', ['-l', dataDir]);
+  }
 });

@@ -1,4 +1,5 @@
 import type { Socket as UdpSocket } from 'node:dgram';
+import { writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
@@ -142,7 +143,14 @@ export class Link {
   /** Ends all connections, and records why this machine must stay down. Returns `why`. */
   halt(why: string): string {
     this.stop();
-    writeWholeSync(haltFileOf(this.#options.dataDir), `${why}\n`);
+    const { dataDir, log } = this.#options;
+    try {
+      writeWholeSync(haltFileOf(dataDir), `${why}\n`);
+    } catch (error) {
+      // an empty file fits on a full disk, and also makes the machine stop and stay down
+      writeFileSync(haltFileOf(dataDir), '', { flag: 'a', mode: 0o600 });
+      log.error({ error: messageOf(error) }, why);
+    }
     return why;
   }
 
