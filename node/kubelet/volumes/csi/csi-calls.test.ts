@@ -218,3 +218,27 @@ void t.test('a failing volume does not block the refresh and unmount of the podâ
   t.strictSame(calls, ['publish b', 'unpublish b', 'unstage b']);
   t.strictSame(volumes.inUse, ['kubernetes.io/csi/mock.test^a']);
 });
+
+void t.test('a damaged vol_data.json blocks only its own volume, and the error names it', async (t) => {
+  const calls: string[] = [];
+  const { volumes, plug, describe, podDir } = await start(t, async (call, id) => void calls.push(`${call} ${id}`));
+  describe({ attachRequired: false });
+  await plug('mock.sock', 'id');
+  const mount = (uid: string, name: string) =>
+    volumes.publishPersistent(podWith(uid, name), podDir(uid), claimed(name));
+  for (const uid of ['damaged', 'sharing']) await mount(uid, 'shared');
+  const record = join(podDir('damaged'), 'volumes/kubernetes.io~csi/shared/vol_data.json');
+  const namesRecord = { message: /pods\/damaged\/.*\/vol_data\.json is damaged/ };
+  for (const content of ['{"driverName":', '\0\0\0', 'null', '{}']) {
+    await mount('other', 'own');
+    await writeFile(record, content);
+    calls.length = 0;
+    await volumes.start();
+    await volumes.unpublishAll(podDir('other'));
+    for (const uid of ['damaged', 'sharing']) await t.rejects(volumes.unpublishAll(podDir(uid)), namesRecord);
+    t.strictSame(calls, ['unpublish own', 'unstage own', 'unpublish shared']);
+  }
+  await rm(record);
+  for (const uid of ['damaged', 'sharing']) await volumes.unpublishAll(podDir(uid));
+  t.strictSame(volumes.inUse, [], 'deleting the file ends the blockage');
+});

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { undefinedIfMissing } from '../../../../base/files/is-missing.ts';
 import { writeWhole } from '../../../../base/files/write-whole.ts';
 import { claimNameOf } from '../../../../api/pods/pod-references.ts';
@@ -305,7 +305,9 @@ export class CsiVolumes {
     await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
     if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // fails if other pods use it
     const name = uniqueVolumeName(driverName, volumeId);
-    const isLastUser = !(await this.#recorded(folder)).has(name);
+    // a damaged record in a folder of the same name may belong to another user of the staged volume
+    const needed = stagingTargetPath === '' ? undefined : basename(folder);
+    const isLastUser = !(await this.#recorded(folder, needed)).has(name);
     if (isLastUser && stagingTargetPath !== '') {
       await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath });
       for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
@@ -314,14 +316,20 @@ export class CsiVolumes {
     if (isLastUser) this.#inUse.delete(name); // the next heartbeat reports the change
   }
 
-  /** Returns the unique names of all volumes that have a vol_data.json in a pod's folder, other than in `except`. */
-  async #recorded(except = ''): Promise<Set<string>> {
+  /**
+   * Returns the unique names of all volumes that have a vol_data.json in a pod's folder, other than in `except`.
+   * Skips a damaged file, unless its folder has the name `needed`.
+   */
+  async #recorded(except = '', needed?: string): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
     const names = new Set<string>();
     for (const uid of await readNames(all)) {
       const folder = podVolumes(join(all, uid));
       for (const name of await readNames(folder)) {
-        const data = join(folder, name) === except ? undefined : await readData(join(folder, name));
+        if (join(folder, name) === except) continue;
+        const data = await readData(join(folder, name)).catch((error: unknown) => {
+          if (name === needed || !(error instanceof DamagedDataError)) throw error;
+        });
         if (data !== undefined) names.add(uniqueVolumeName(data.driverName, data.volumeHandle));
       }
     }
@@ -331,7 +339,17 @@ export class CsiVolumes {
 
 const readNames = async (folder: string): Promise<string[]> => (await readdir(folder).catch(undefinedIfMissing)) ?? [];
 
+class DamagedDataError extends Error {}
+
 async function readData(folder: string): Promise<VolumeData | undefined> {
-  const text = await readFile(join(folder, dataFile), 'utf8').catch(undefinedIfMissing);
-  return text ? (JSON.parse(text) as VolumeData) : undefined;
+  const path = join(folder, dataFile);
+  const text = await readFile(path, 'utf8').catch(undefinedIfMissing);
+  if (!text) return undefined;
+  try {
+    const data = JSON.parse(text) as VolumeData;
+    if (data.driverName && data.volumeHandle) return data;
+  } catch {
+    // reported below, like a missing field
+  }
+  throw new DamagedDataError(`${path} is damaged. Restore it, or delete it to skip the driver's unmount`);
 }
