@@ -19,26 +19,20 @@ class Partial {
   bytes = 0;
   readonly #onBytes: (bytes: number) => void;
 
-  private constructor(path: string, file: FileHandle, onBytes: (bytes: number) => void) {
+  constructor(path: string, file: FileHandle, onBytes: (bytes: number) => void) {
     this.#path = path;
     this.#file = file;
     this.#onBytes = onBytes;
   }
 
-  /** Opens the file, and keeps the bytes that an earlier download of the same blob has left in it. */
-  static async open(path: string, bytesMax: number, onBytes: (bytes: number) => void): Promise<Partial> {
-    const partial = new Partial(path, await open(path, 'a+'), onBytes);
-    const { size } = await partial.#file.stat();
-    if (size > bytesMax) {
-      await partial.restart();
-      return partial;
-    }
-    if (size > 0) {
-      for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) partial.#hash.update(chunk);
-      partial.bytes = size;
-      onBytes(size);
-    }
-    return partial;
+  /** Keeps the bytes that an earlier download of the same blob has left in the file. */
+  async resume(bytesMax: number): Promise<void> {
+    const { size } = await this.#file.stat();
+    if (size > bytesMax) return this.restart();
+    if (size === 0) return;
+    for await (const chunk of createReadStream(this.#path) as AsyncIterable<Buffer>) this.#hash.update(chunk);
+    this.bytes = size;
+    this.#onBytes(size);
   }
 
   async append(chunk: Buffer): Promise<void> {
@@ -71,23 +65,30 @@ class Partial {
 /** Appends the body of one response to the file. Throws `unavailable` if the connection breaks. */
 async function receive(client: RegistryClient, { digest, size }: Descriptor, partial: Partial): Promise<void> {
   const answer = await client.blob(digest, partial.bytes);
-  const start = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? ''))?.[1];
-  if (answer.statusCode !== 206 || Number(start) !== partial.bytes) await partial.restart();
-  if (answer.statusCode === 416 || (answer.statusCode === 206 && Number(start) !== partial.bytes)) {
-    await answer.body.dump();
-    return;
-  }
-  const chunks = (answer.body as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
-  for (;;) {
-    const next = await chunks.next().catch((error: unknown) => {
-      throw new ImageError('unavailable', `the download of ${digest} broke off: ${messageOf(error)}`, { cause: error });
-    });
-    if (next.done === true) return;
-    if (partial.bytes + next.value.length > size) {
-      answer.body.destroy();
-      throw new ImageError('invalid', `the registry sends more than the ${size} bytes of ${digest}`);
+  try {
+    const start = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? ''))?.[1];
+    if (answer.statusCode !== 206 || Number(start) !== partial.bytes) await partial.restart();
+    if (answer.statusCode === 416 || (answer.statusCode === 206 && Number(start) !== partial.bytes)) {
+      await answer.body.dump();
+      return;
     }
-    await partial.append(next.value);
+    const chunks = (answer.body as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
+    for (;;) {
+      const next = await chunks.next().catch((error: unknown) => {
+        throw new ImageError('unavailable', `the download of ${digest} broke off: ${messageOf(error)}`, {
+          cause: error,
+        });
+      });
+      if (next.done === true) return;
+      if (partial.bytes + next.value.length > size) {
+        throw new ImageError('invalid', `the registry sends more than the ${size} bytes of ${digest}`);
+      }
+      await partial.append(next.value);
+    }
+  } catch (error) {
+    // an unread body would keep its connection open
+    answer.body.on('error', () => {}).destroy();
+    throw error;
   }
 }
 
@@ -101,11 +102,12 @@ export async function download(
   path: string,
   onBytes: (bytes: number) => void,
 ): Promise<void> {
-  const partial = await Partial.open(path, blob.size, onBytes);
-  let isUninterrupted = partial.bytes === 0;
+  const partial = new Partial(path, await open(path, 'a+'), onBytes);
   let isRepeated = false;
   let furthestBytes = 0;
   try {
+    await partial.resume(blob.size);
+    let isUninterrupted = partial.bytes === 0;
     for (let failures = 0; ;) {
       furthestBytes = Math.max(furthestBytes, partial.bytes);
       let failure: unknown = new ImageError('unavailable', `the download of ${blob.digest} ended early`);

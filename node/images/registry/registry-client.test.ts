@@ -1,3 +1,4 @@
+import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import t from 'tap';
@@ -91,4 +92,30 @@ const skip = process.platform !== 'linux' && 'needs /proc';
 void t.test('trustedAuthorities throws after an I/O error, because its result is cached', { skip }, async (t) => {
   t.throws(() => trustedAuthorities({ SSL_CERT_FILE: '/proc/self/mem' }), { code: 'unavailable', message: /EIO/ });
   t.doesNotThrow(() => trustedAuthorities({ SSL_CERT_DIR: t.testdir({ folder: {} }) }));
+});
+
+void t.test('a download closes its file and its response, whichever step fails', { skip }, async (t) => {
+  const folder = t.testdir({ 1: 'b', 2: 'b', 3: 'b' });
+  const blob = { mediaType: '', digest: digestOf(Buffer.from('blob')), size: 4 };
+  const isOpen = (path: string): boolean =>
+    readdirSync('/proc/self/fd').some((fd) => {
+      try {
+        return readlinkSync(`/proc/self/fd/${fd}`).startsWith(path);
+      } catch {
+        return false; // the descriptor of the listing itself
+      }
+    });
+  for (const [i, step] of ['resuming', 'restarting', 'appending'].entries()) {
+    const body = new Readable({ read: () => void body.push('b') });
+    let isAsked = false;
+    const answer = async () => ((isAsked = true), { statusCode: 200, headers: {}, body });
+    let steps = 0;
+    const onBytes = (): void => {
+      if (steps++ === i) throw new Error(step);
+    };
+    const path = join(folder, String(i + 1));
+    await t.rejects(download({ blob: answer } as never, blob, path, onBytes), new Error(step));
+    t.notOk(isOpen(path), step);
+    t.equal(body.destroyed, isAsked, step);
+  }
 });
