@@ -1,10 +1,11 @@
 import type { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { systemClock, type Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { startTimeout } from '../../../base/time/timeout.ts';
 import { NetworkDialer } from '../pod/network-dialer.ts';
 import { passInput } from './remote-command.ts';
-import { serveSpdy, type SpdyStream } from './spdy-server.ts';
+import { serveSpdy, type SpdyStream, type StreamListener } from './spdy-server.ts';
 
 const loopback = ['127.0.0.1', '::1'];
 
@@ -14,6 +15,9 @@ const loopback = ['127.0.0.1', '::1'];
  * client disconnects, the server has the same time to read the last input.
  */
 const lastAnswerMs = 5000;
+
+/** How long the first stream of a connection waits for the second, as in Kubernetes. */
+const partnerMs = 30_000;
 
 interface PodNetwork {
   /** the folder for the dialer's socket */
@@ -71,30 +75,46 @@ export async function servePortChannels(
 }
 
 /**
- * Serves the portforward.k8s.io protocol. The client opens a data and an error stream for each connection. Their
- * headers name the port and the connection.
+ * The client opens a data and an error stream for each connection. Their headers name the port and the connection.
+ * Returns a listener that calls `onPair` once it has both. It resets a stream whose partner does not arrive in time.
  */
+export function pairStreams(
+  onPair: (port: number, data: Duplex, error: Duplex) => void,
+  clock: Clock = systemClock,
+): StreamListener {
+  const waiting = new Map<string, SpdyStream>();
+  return (stream) => {
+    const port = stream.headers.get('port') ?? '';
+    const key = `${port} ${stream.headers.get('requestid') ?? ''}`;
+    const other = waiting.get(key);
+    if (other === undefined) {
+      waiting.set(key, stream);
+      const isWaiting = (): boolean => waiting.get(key) === stream;
+      const cancel = startTimeout(partnerMs, () => isWaiting() && stream.destroy(), clock);
+      stream.once('close', () => {
+        cancel();
+        if (isWaiting()) waiting.delete(key);
+      });
+      return;
+    }
+    waiting.delete(key);
+    const [data, error] = stream.headers.get('streamtype') === 'data' ? [stream, other] : [other, stream];
+    onPair(Number(port), data, error);
+  };
+}
+
+/** Serves the portforward.k8s.io protocol. */
 export async function servePortForward(
   socket: Duplex,
   head: Buffer,
   { folder, networkNamespace }: PodNetwork,
 ): Promise<void> {
   const dialer = await NetworkDialer.start(folder, networkNamespace);
-  const waiting = new Map<string, SpdyStream>();
   const open = new Set<Promise<void>>();
-  const onStream = (stream: SpdyStream): void => {
-    const port = stream.headers.get('port') ?? '';
-    const key = `${port} ${stream.headers.get('requestid') ?? ''}`;
-    const other = waiting.get(key);
-    if (other === undefined) {
-      waiting.set(key, stream);
-      return;
-    }
-    waiting.delete(key);
-    const [data, error] = stream.headers.get('streamtype') === 'data' ? [stream, other] : [other, stream];
-    const forwarding = forward(dialer, Number(port), data, error.resume()).finally(() => open.delete(forwarding));
+  const onStream = pairStreams((port, data, error) => {
+    const forwarding = forward(dialer, port, data, error.resume()).finally(() => open.delete(forwarding));
     open.add(forwarding);
-  };
+  });
   try {
     await serveSpdy(socket, head, onStream);
   } finally {
