@@ -5,6 +5,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { ImageError } from './image-error.ts';
 
 export const undeclaredFileOf = (files: string): string => join(dirname(files), 'undeclared.json');
@@ -14,11 +15,12 @@ export async function saveUndeclared(files: string, paths: readonly string[]): P
   if (paths.length > 0) await writeFile(undeclaredFileOf(files), JSON.stringify(paths));
 }
 
-/** Throws if the list is damaged. */
+/** Throws if the list is damaged or cannot be read. */
 export async function undeclaredIn(files: string): Promise<ReadonlySet<string>> {
   const file = undeclaredFileOf(files);
+  const text = (await readFile(file, 'utf8').catch(undefinedIfMissing)) ?? '[]';
   try {
-    return new Set(JSON.parse(await readFile(file, 'utf8').catch(() => '[]')) as string[]);
+    return new Set(JSON.parse(text) as string[]);
   } catch (error) {
     throw new ImageError('invalid', `${file} is damaged. Load or pull the image again`, { cause: error });
   }

@@ -3,6 +3,7 @@ import { readFile, realpath } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { amountOf, podLimits } from '../../../api/pods/pod-resources.ts';
 import type { EmptyDirVolumeSource, Pod } from '../../../api/types/core-v1.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 
 const run = promisify(execFile);
 
@@ -11,7 +12,7 @@ const resolved = (folder: string): Promise<string> => realpath(folder).catch(() 
 
 /** Returns the mount points at or below the folder, the innermost first. Returns [] if /proc is missing. */
 async function mountsBelow(folder: string): Promise<string[]> {
-  const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
+  const mounts = (await readFile('/proc/self/mounts', 'utf8').catch(undefinedIfMissing)) ?? '';
   const paths = mounts
     .split('\n')
     .map((line) =>

@@ -205,3 +205,11 @@ for (const [when, script] of Object.entries({
     t.equal(message, 'the container did not start');
   });
 }
+
+void t.test('an exit code that cannot be read does not count as success', { skip }, async (t) => {
+  const { start, folder } = await container(t, 'read line; exit 3', { hasInput: true });
+  const running = await start();
+  await mkdir(join(folder, 'exit')); // makes the read fail
+  await running.endInput();
+  t.hasStrict(await running.ended, { code: 137, isLost: true });
+});

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { linkedAbort } from '../../../base/abort.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { runProgram } from '../run-program.ts';
 import { waitForFile } from './appearing-file.ts';
@@ -30,7 +31,7 @@ export interface Ending {
   readonly code: number;
   /** the exit time; unknown if `isLost` is true */
   readonly atMs?: number;
-  /** true if the supervisor was killed, in which case `code` is not the container's real exit code */
+  /** true if the supervisor was killed or its file is unreadable. Then `code` is not the container's real exit code */
   readonly isLost: boolean;
 }
 
@@ -173,11 +174,14 @@ export class SupervisedProcess {
   }
 }
 
-/** Reads how the container in this folder exited. Sets `isLost` if there is no exit file. */
+/** Reads how the container in this folder exited. Sets `isLost` if the exit file is missing or unreadable. */
 async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
-  if (existsSync(path)) return { code: await numberIn(path), atMs: (await stat(path)).mtimeMs, isLost: false };
-  return { code: killedCode, isLost: true };
+  try {
+    return { code: Number(await readFile(path, 'utf8')), atMs: (await stat(path)).mtimeMs, isLost: false };
+  } catch {
+    return { code: killedCode, isLost: true };
+  }
 }
 
 /** Lets the supervisor exit. Does not block if it is already gone. */
@@ -187,7 +191,9 @@ function markSeen(folder: string): void {
   closeSync(pipe);
 }
 
-const numberIn = async (path: string): Promise<number> => Number(await readFile(path, 'utf8').catch(() => 0));
+/** Returns 0 if the file is missing. */
+const numberIn = async (path: string): Promise<number> =>
+  Number((await readFile(path, 'utf8').catch(undefinedIfMissing)) ?? 0);
 
 function signalIfThere(pid: number): void {
   try {

@@ -52,7 +52,7 @@ export async function joinAttach(
     const fd = openSync(join(folder, 'in'), constants.O_WRONLY | constants.O_NONBLOCK);
     const input = new Socket({ fd, readable: false, writable: true });
     input.on('error', () => {}); // the container may end first
-    input.once('close', inputEndsOnce ? () => void process.endInput() : leave);
+    input.once('close', inputEndsOnce ? () => void process.endInput().catch(leave) : leave);
     passInput(stdin, input);
   }
   if (resize !== undefined) void followSizes(resize, (size) => process.resize(size)).catch(() => {});
