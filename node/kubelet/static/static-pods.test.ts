@@ -1,4 +1,4 @@
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -168,4 +168,31 @@ void t.test('a mirror pod that the API server refuses does not block the others'
   await eventually('the refusal is logged', () => warnings === 1);
   await statics.stop();
   t.strictSame(tried, ['a-n1', 'b-n1']);
+});
+
+void t.test('a static pod keeps running while its manifest or folder cannot be read', async (t) => {
+  for (const broken of ['manifests/web.yaml', 'manifests']) {
+    const top = t.testdir({ manifests: { 'web.yaml': manifest('app') } });
+    const named: unknown[] = [];
+    let rounds = 0;
+    const statics = new StaticPods({
+      path: join(top, 'manifests'),
+      nodeName: 'n1',
+      node: () => void rounds++,
+      clock: systemClock,
+      log: { error: ({ file }: { file: string }) => named.push(file) },
+      apiPods: { get: () => {} },
+      runner: { set: () => {}, gone: () => {}, has: () => false },
+    } as never);
+    await statics.start();
+    const path = join(top, broken);
+    await rm(path, { recursive: true });
+    await symlink(path, path);
+    statics.recheck();
+    await eventually('the files are read again', () => rounds > 0);
+    await statics.stop();
+    await rm(path);
+    t.equal(statics.list().length, 1, broken);
+    t.strictSame(named, [path]);
+  }
 });

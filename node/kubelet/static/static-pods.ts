@@ -107,8 +107,9 @@ export class StaticPods {
     for (const [file, problem] of found.problems) {
       if (before.problems.get(file) !== problem) log.error({ file, problem }, 'cannot run the static pod of this file');
     }
-    // If a file is incomplete or invalid now, the pod from its last valid version keeps running.
-    const kept = [...this.#wanted].filter(([key]) => found.problems.has(this.#files.get(key) ?? ''));
+    // If a file is unreadable, incomplete or invalid now, the pod from its last valid version keeps running.
+    const { problems } = found;
+    const kept = [...this.#wanted].filter(([key]) => problems.has(path) || problems.has(this.#files.get(key) ?? ''));
     this.#wanted = new Map([...kept, ...found.pods]);
     this.#files = new Map([...this.#files, ...found.files]);
     this.#found = found;
