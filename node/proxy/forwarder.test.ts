@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -12,6 +12,8 @@ import { Forwarder } from './forwarder.ts';
 import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
 const expected = {
+  'the routes of a killed proxy are removed': '10.96.0.50',
+  'no route stays after a stop': '',
   'each endpoint answers': 'a,b',
   'the node itself reaches the Service': 'a,b',
   'a node port': 'a',
@@ -86,9 +88,10 @@ void t.test('the built-in nameserver keeps its cluster IP while CoreDNS has no e
   t.end();
 });
 
-void t.test('the route to a Service is added at the next write if `ip` could not start', async (t) => {
-  const folder = t.testdir({ input: '' });
-  writeFileSync(join(folder, 'ip'), `#!/bin/sh\ncat >>"\${0%/*}/input"\n`, { mode: 0o755 });
+void t.test('the route to a Service is added at the next write if `ip` fails or cannot start', async (t) => {
+  const folder = t.testdir({ input: '', fails: '' });
+  const script = 'cd "${0%/*}"; if [ -e fails ]; then echo no memory >&2; exit 1; fi; cat >>input';
+  writeFileSync(join(folder, 'ip'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const { PATH } = process.env;
   t.teardown(() => void (process.env['PATH'] = PATH));
   const forwarder = new Forwarder(['IPv4'], silentLog);
@@ -97,6 +100,10 @@ void t.test('the route to a Service is added at the next write if `ip` could not
   process.env['PATH'] = `${folder}:${'/:'.repeat(1_000_000)}`;
   await t.rejects(write(), { code: 'E2BIG' });
   process.env['PATH'] = folder;
+  await t.rejects(write(), new Error('ip: no memory'));
+  rmSync(join(folder, 'fails'));
   await write();
   t.match(readFileSync(join(folder, 'input'), 'utf8'), /^route replace local 10\.96\.0\.7\/32 /);
+  writeFileSync(join(folder, 'fails'), '');
+  await t.resolves(forwarder.stop(), 'a failure does not keep the next proxy from starting');
 });

@@ -1,11 +1,12 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import { FlowTable } from '../../base/net/flow-table.ts';
 import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
-import { searchPath } from '../../base/system/programs.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { systemRandom } from '../../base/random.ts';
-import { spawn } from '../../base/system/spawn.ts';
+import { runRulesProgram } from '../../base/system/run-rules-program.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
@@ -21,21 +22,20 @@ const listenRetryMs = 2000;
 
 const keyOf = ({ protocol, host, port }: ForwardedPort): string => `${protocol} ${host} ${port}`;
 
-function ip(lines: readonly string[]): Promise<void> {
-  if (lines.length === 0) return Promise.resolve();
-  return new Promise((resolve, reject) => {
-    const env = { ...process.env, PATH: searchPath() };
-    const child = spawn('ip', ['-force', '-batch', '-'], { env, stdio: ['pipe', 'ignore', 'ignore'] });
-    child.on('error', reject);
-    child.on('close', () => resolve());
-    child.stdin.on('error', () => {});
-    child.stdin.end(`${lines.join('\n')}\n`);
-  });
-}
-
 /** Returns the `ip` command for a local route, which accepts traffic for an address that no interface has. */
 const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
+
+/** Ensures that exactly these addresses have one of our routes, whichever process added the present ones. */
+async function routeExactly(hosts: ReadonlySet<string>): Promise<void> {
+  const listed = await runRulesProgram('ip', `route show table all dev lo proto ${routeProtocol}`.split(' '));
+  const present = new Set(listed.match(/(?<=^local )\S+/gm));
+  const lines = [
+    ...[...present].filter((host) => !hosts.has(host)).map((host) => route('delete', host)),
+    ...[...hosts].filter((host) => !present.has(host)).map((host) => route('replace', host)),
+  ];
+  if (lines.length > 0) await runRulesProgram('ip', ['-force', '-batch', '-'], `${lines.join('\n')}\n`);
+}
 
 interface Listener {
   /** resolves once the socket listens; if listening fails, resolves with the error */
@@ -123,7 +123,8 @@ export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];
   readonly #log: Log;
   readonly #listeners = new Map<string, Listener>();
-  #hosts: ReadonlySet<string> = new Set();
+  /** the addresses that have a route; undefined after a failed change */
+  #hosts: ReadonlySet<string> | undefined = new Set();
   /** the Services with `loadBalancerSourceRanges` that we have already warned about */
   #restricted: ReadonlySet<string> = new Set();
 
@@ -154,12 +155,18 @@ export class Forwarder implements ServiceBackend {
       this.#listeners.delete(key);
       listener.close();
     }
-    const before = this.#hosts;
-    await ip([
-      ...[...hosts].filter((host) => !before.has(host)).map((host) => route('replace', host)),
-      ...[...before].filter((host) => !hosts.has(host)).map((host) => route('delete', host)),
-    ]);
-    this.#hosts = hosts;
+    try {
+      if (!isDeepStrictEqual(hosts, this.#hosts)) {
+        this.#hosts = undefined;
+        await routeExactly(hosts);
+        this.#hosts = hosts;
+      }
+    } finally {
+      await this.#serve(wanted); // one failed route must not block the other Services
+    }
+  }
+
+  async #serve(wanted: ReadonlyMap<string, ForwardedPort>): Promise<void> {
     for (const [key, port] of wanted) {
       const known = this.#listeners.get(key);
       if (known === undefined) this.#listeners.set(key, this.#listen(key, port));
@@ -186,6 +193,8 @@ export class Forwarder implements ServiceBackend {
 
   /** Stops serving Services. */
   async stop(): Promise<void> {
-    await this.#set([]);
+    await this.#set([]).catch((error: unknown) =>
+      this.#log.warn({ error: messageOf(error) }, 'could not remove the routes of Services'),
+    );
   }
 }

@@ -1,4 +1,5 @@
 /** Runs the userspace proxy on the node that `networks.sh` sets up. Sends test traffic; prints the results as JSON. */
+import { execFileSync } from 'node:child_process';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { silentLog } from '../../../base/log.ts';
@@ -32,7 +33,11 @@ async function answersOf(from: PlaceName, port = 80, times = 24): Promise<string
 
 await places.listen();
 const results: Record<string, string> = {};
+const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8' });
+const routes = (): string => (ip('route show table all proto 77').match(/(?<=^local )\S+/gm) ?? []).join();
+for (const left of ['10.96.0.49', host]) ip(`route add local ${left} dev lo proto 77`);
 await set({}, 'a', 'b');
+results['the routes of a killed proxy are removed'] = routes();
 results['each endpoint answers'] = await answersOf('c');
 results['the node itself reaches the Service'] = await answersOf('node');
 results['a node port'] = await places.tcp('x', '10.95.0.2', 30080).then((text) => text.slice(0, 1).replace('b', 'a'));
@@ -49,5 +54,6 @@ await set({});
 results['a Service without endpoints refuses UDP'] = await places.udp('c', host, 80, 'flow');
 results['a Service without endpoints refuses TCP'] = await places.tcp('c', host, 80);
 await forwarder.stop();
+results['no route stays after a stop'] = routes();
 places.end();
 process.stdout.write(`${JSON.stringify(results)}\n`);
