@@ -18,18 +18,23 @@ export type ProxyMode = 'nftables' | 'iptables';
 
 interface Attempt {
   readonly backend: ServiceBackend;
-  /** removes the rules left behind by an earlier proxy in another mode. Called once the new rules are in effect */
+  /** removes the rules left behind by an earlier proxy in another mode. Called after each write until it works */
   readonly cleanUp: () => Promise<void>;
-  /** used if the first write of rules to the kernel fails */
+  /** used if the first writes of rules to the kernel all fail */
   readonly fallback?: (() => ServiceBackend) | undefined;
 }
 
-/** Wraps a backend, and switches to the fallback if the backend's first write fails. */
+/** The fallback is permanent and slower, so a passing failure must not select it. */
+const failuresMax = 3;
+
+/** Wraps a backend, and switches to the fallback if the backend's first `failuresMax` writes fail. */
 class CheckedBackend implements ServiceBackend {
   readonly #attempt: Attempt;
   readonly #log: Log;
   #backend: ServiceBackend;
   #works = false;
+  #failures = 0;
+  #oldRules: 'unknown' | 'failing' | 'removed' = 'unknown';
 
   constructor(attempt: Attempt, log: Log) {
     this.#attempt = attempt;
@@ -38,21 +43,26 @@ class CheckedBackend implements ServiceBackend {
   }
 
   async write(changed: readonly string[], state: ServiceState): Promise<void> {
-    const { backend, fallback, cleanUp } = this.#attempt;
+    const { fallback, cleanUp } = this.#attempt;
     try {
       await this.#backend.write(changed, state);
     } catch (error) {
-      if (this.#works || fallback === undefined || this.#backend !== backend) throw error;
+      if (this.#works || fallback === undefined || ++this.#failures !== failuresMax) throw error;
       const why = 'iptables does not work here, so this process forwards connections to Services itself';
       this.#log.warn({ error: messageOf(error) }, why);
       this.#backend = fallback();
       await this.#backend.write(changed, state);
     }
-    if (!this.#works)
-      await cleanUp().catch((error: unknown) =>
-        this.#log.warn({ error: messageOf(error) }, 'could not remove the rules of an earlier proxy'),
-      );
     this.#works = true;
+    if (this.#oldRules === 'removed') return;
+    try {
+      await cleanUp();
+      this.#oldRules = 'removed';
+    } catch (error) {
+      if (this.#oldRules === 'unknown')
+        this.#log.warn({ error: messageOf(error) }, 'could not remove the rules of an earlier proxy');
+      this.#oldRules = 'failing';
+    }
   }
 
   stop(): Promise<void> {

@@ -2,6 +2,7 @@ import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { runRulesProgram } from '../../../base/system/run-rules-program.ts';
 import type { Family } from '../endpoint-places.ts';
+import { hasIptables } from '../nftables/nft.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';
 
@@ -44,11 +45,16 @@ export class IptablesTables {
   }
 }
 
+/** The errors of an iptables that is missing, or that the kernel refuses. It cannot have written any rules. */
+const unusable = /ENOENT|not supported|does not exist|insmod|invalid argument|permission denied|not permitted/i;
+
 /** Removes the chains and hooks that `frames` name from this network namespace, whichever process wrote them. */
 export async function removeIptablesRules(...frames: readonly IptablesFrame[]): Promise<void> {
   for (const family of ['IPv4', 'IPv6'] as const) {
-    // ignore a failure: if iptables is missing or the kernel does not support it, there are no rules to remove
-    const text = await runRulesProgram(`${programs[family]}-save`, []).catch(() => '');
+    const text = await runRulesProgram(`${programs[family]}-save`, []).catch((error: unknown) => {
+      if (hasIptables() && !unusable.test(messageOf(error))) throw error;
+      return '';
+    });
     for (const frame of frames) {
       const saved = readSaved(text, frame);
       await restore(family, restoreScript(saved.rules, noRules, hookLines('-D', frame, saved.hooked), bytesMax));
