@@ -1,7 +1,8 @@
 import { X509Certificate, createHash, randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { isMissing } from '../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyPair } from '../../base/crypto/key-pair.ts';
 
@@ -34,7 +35,7 @@ export function keyOfRemote(socket: TLSSocket): string {
 
 /** Reads the machine's key from this folder, or creates it there. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
-  if (!existsSync(join(folder, 'machine.crt'))) {
+  if (isMissing(join(folder, 'machine.crt'))) {
     const { cert, key } = await (await import('../../base/crypto/certificate.ts')).createCa('kuorum-machine', 36_500);
     writeWholeSync(join(folder, 'machine.key'), key);
     writeWholeSync(join(folder, 'machine.crt'), cert);

@@ -1,7 +1,7 @@
 import { ifError } from 'node:assert';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
@@ -17,7 +17,7 @@ import { Link, type LinkOptions, addressFileOf } from './link.ts';
 import { answerCall, sendMessage, strangerBytesMax } from './messages.ts';
 import { dialMachine, strangersMax } from './port.ts';
 import { StreamPool, servePool } from './stream-pool.ts';
-import { refusedCopies } from './twins.ts';
+import { noteCopy, refusedCopies } from './twins.ts';
 
 const host = '127.0.0.1';
 const waitMs = 60_000;
@@ -302,4 +302,19 @@ void t.test('a machine halts even if its disk is full', { skip }, async (t) => {
   } finally {
     spawnSync('umount', ['-l', dataDir]);
   }
+});
+
+void t.test('a machine keeps its key while its certificate cannot be read', async (t) => {
+  const folder = t.testdir({ 'machine.key': 'the key' });
+  symlinkSync('machine.crt', join(folder, 'machine.crt'));
+  await t.rejects(ensureIdentity(folder), { code: 'ELOOP' });
+  rmSync(join(folder, 'machine.crt'));
+  t.equal(readFileSync(join(folder, 'machine.key'), 'utf8'), 'the key');
+});
+
+void t.test('a damaged list of refused copies counts as empty, and the next copy replaces it', async (t) => {
+  const dataDir = t.testdir({ link: { 'copies.json': '[{' } });
+  t.strictSame(refusedCopies(dataDir), []);
+  noteCopy(dataDir, 'b', host);
+  t.hasStrict(refusedCopies(dataDir), [{ of: 'b', host }]);
 });

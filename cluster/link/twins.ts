@@ -1,7 +1,8 @@
 /** Finds and records twins: two machines that run with the same key, because one is a copy of the other. */
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { systemClock } from '../../base/clock.ts';
-import { linkFileOf, readLinkFile } from '../state/config/machine-table.ts';
+import { linkFileOf } from '../state/config/machine-table.ts';
 import { interfaceHosts, type AddressFile } from './addresses.ts';
 import type { Identity } from './identity.ts';
 import { sendMessage } from './messages.ts';
@@ -20,7 +21,7 @@ const shownMs = 86_400_000;
 const fileOf = (dataDir: string): string => linkFileOf(dataDir, 'copies.json');
 
 export const refusedCopies = (dataDir: string): RefusedCopy[] =>
-  (readLinkFile<RefusedCopy[]>(fileOf(dataDir)) ?? []).filter(({ atMs }) => systemClock.nowMs() - atMs < shownMs);
+  ((maybeReadJson(fileOf(dataDir)) ?? []) as RefusedCopy[]).filter(({ atMs }) => systemClock.nowMs() - atMs < shownMs);
 
 /** Records a refused connection from a copy of the machine named `of`. Keeps only the latest record per machine. */
 export function noteCopy(dataDir: string, of: string, host: string): void {
