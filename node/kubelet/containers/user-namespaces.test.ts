@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -18,4 +18,6 @@ void t.test('each pod has its own range of user ids, and keeps it across a resta
   await t.rejects(hostIdOf('c'), { message: /could not find an empty slot/ });
   rmSync(join(dir, 'a'), { recursive: true });
   t.equal(await hostIdOf('c'), 65_536, 'removing the pod’s folder frees its range');
+  writeFileSync(join(dir, 'b', 'userns'), '{');
+  await t.rejects(hostIdOf('d'), { message: /\/b\/userns is damaged/ }, 'its range may be in use');
 });

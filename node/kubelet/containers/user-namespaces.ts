@@ -90,7 +90,8 @@ export class UserNamespaces {
     try {
       return (JSON.parse(readFileSync(this.#fileOf(uid), 'utf8')) as Mappings).uidMappings[0]?.hostId;
     } catch (error) {
-      return undefinedIfMissing(error);
+      if (!(error instanceof SyntaxError)) return undefinedIfMissing(error);
+      throw new Error(`${this.#fileOf(uid)} is damaged. Delete the pod with the uid ${uid}`, { cause: error });
     }
   }
 
