@@ -92,9 +92,9 @@ export class FakeApiServer {
       if (parsed.query.get('watch') === 'true') this.#watch(parsed, response);
       else answer(method === 'POST' ? 201 : 200, this.#handle(parsed));
     } catch (error) {
-      const { code, reason, message } =
+      const { code, reason, message, details } =
         error instanceof FakeStatus ? error : new FakeStatus(500, 'InternalError', String(error));
-      answer(code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, reason, message });
+      answer(code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, reason, message, details });
     }
   }
 

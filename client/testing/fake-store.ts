@@ -1,3 +1,4 @@
+import type { StatusDetails } from '../../api/types/meta-v1.ts';
 import { randomUUID } from 'node:crypto';
 import type { JsonObject } from '../../api/codec/body.ts';
 import { patched } from '../../api/patch/apply-patch.ts';
@@ -8,8 +9,10 @@ import { apiVersionOf } from '../resources.ts';
 export class FakeStatus extends Error {
   readonly code: number;
   readonly reason: string;
-  constructor(code: number, reason: string, message: string) {
+  readonly details: StatusDetails | undefined;
+  constructor(code: number, reason: string, message: string, details?: StatusDetails) {
     super(message);
+    this.details = details;
     this.code = code;
     this.reason = reason;
   }
@@ -60,7 +63,8 @@ export class FakeStore {
 
   get(ref: ResourceRef, namespace: string, name: string): KubeObject {
     const object = this.find(ref, namespace, name);
-    if (!object) throw new FakeStatus(404, 'NotFound', `${ref.resource} "${name}" not found`);
+    if (!object)
+      throw new FakeStatus(404, 'NotFound', `${ref.resource} "${name}" not found`, { kind: ref.resource, name });
     return object;
   }
 

@@ -322,11 +322,12 @@ void t.test('the scheduler frees what it has held for a pod', async (t) => {
 void t.test('a pod that still exists is scheduled again after its binding gets a 404', async (t) => {
   const { create, isBound, server } = await cluster(t, ['n1'], { backoff: { backoffMsFirst: 10 } });
   let bindings = 0;
-  server.intercept = (_, path) =>
-    path.endsWith('/binding') && ++bindings === 1
-      ? new FakeStatus(404, 'NotFound', 'namespaces "default" not found')
-      : undefined;
+  const refusals = [
+    new FakeStatus(404, 'NotFound', 'namespaces "default" not found', { kind: 'namespaces', name: 'default' }),
+    new FakeStatus(404, 'NotFound', 'admission webhook "mirror" denied the request: pods "a" not found'),
+  ];
+  server.intercept = (_, path) => (path.endsWith('/binding') ? refusals[bindings++] : undefined);
   create('a', '1');
   await eventually('the pod is bound', () => isBound('a'));
-  t.equal(bindings, 2);
+  t.equal(bindings, 3);
 });

@@ -106,7 +106,7 @@ export class PodBinder {
 
   async #bind(pod: Pod, node: string): Promise<void> {
     const { waiting, recorderOf, log } = this.#options;
-    const { uid = '', name = '' } = pod.metadata ?? {};
+    const uid = pod.metadata?.uid ?? '';
     try {
       await this.#sendBinding(pod, node);
       waiting.remove(pod);
@@ -115,7 +115,7 @@ export class PodBinder {
       recorderOf(pod).event(pods, pod, 'Normal', 'Scheduled', `Successfully assigned ${keyOf(pod)} to ${node}`);
     } catch (error) {
       // Admission can answer 404 too, for example for a missing namespace. The pod then still exists.
-      if (isNotFound(error) && messageOf(error).includes(`pods "${name}" not found`)) {
+      if (isNotFound(error) && error.status?.details?.kind === pods.resource) {
         this.#endReservations(uid, false);
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it

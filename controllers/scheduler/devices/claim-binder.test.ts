@@ -30,7 +30,7 @@ void t.test('a claim records the devices allocated to a pod, and is unreserved i
   server.intercept = (_, path) => {
     if (!path.endsWith('/pods/gone/binding')) return undefined;
     onFailure.push(claimNow().status?.reservedFor?.[0]?.name);
-    return new FakeStatus(404, 'NotFound', 'pods "gone" not found');
+    return new FakeStatus(404, 'NotFound', 'pods "gone" not found', { kind: 'pods', name: 'gone' });
   };
   store.create(deviceClasses, '', { metadata: { name: 'gpu' }, spec: {} } as KubeObject);
   store.create(resourceSlices, '', slice);
