@@ -78,6 +78,11 @@ export class SchedulingLoop {
       requests,
       onRetry,
       onRoom: (pod) => this.changed('pod-removed', pod),
+      // a reservation may exist in memory only, so no watch event reports its end
+      onUnreserved: () => {
+        this.changed('storage-changed');
+        this.changed('devices-changed');
+      },
     });
     const binder = this.#binder;
     const reports = this.#reports;

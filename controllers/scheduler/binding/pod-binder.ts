@@ -25,6 +25,8 @@ export interface PodBinderOptions {
   readonly log: Log;
   /** called after the scheduler's cache has released the node resources that it had reserved for the pod */
   readonly onRoom: (pod: PodInfo) => void;
+  /** called after the plugins have released the volumes and devices that they had reserved for a pod */
+  readonly onUnreserved: () => void;
   /** called when a pod is requeued */
   readonly onRetry: () => void;
 }
@@ -80,7 +82,10 @@ export class PodBinder {
     const reserved = this.#reserved.get(uid);
     this.#reserved.delete(uid);
     if (isBound) reserved?.bound();
-    else if (reserved) this.#options.requests.add(reserved.unreserve());
+    else if (reserved) {
+      this.#options.requests.add(reserved.unreserve());
+      this.#options.onUnreserved();
+    }
   }
 
   async #sendBinding(pod: Pod, node: string): Promise<void> {
