@@ -1,11 +1,14 @@
 import t, { type Test } from 'tap';
+import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import * as refs from '../../client/resources.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { SchedulerOptions } from './scheduler.ts';
 import { scheduledCluster } from './testing/scheduled-cluster.ts';
 
 const { persistentVolumeClaims, pods, resourceClaims } = refs;
+const claimsPath = '/apis/resource.k8s.io/v1/resourceclaims';
 
 /** Starts a scheduler with one node, one device and one volume. The pods `a` and `b` have their own claims for both. */
 async function scarceCluster(test: Test, options: Partial<SchedulerOptions> = {}) {
@@ -55,3 +58,49 @@ for (const need of ['device', 'volume'] as const) {
     await t.resolves(eventually('b holds it', () => reserved.includes('b')));
   });
 }
+
+/** Like `scarceCluster`, but the scheduler's watch of ResourceClaims is down after it has seen them. */
+async function clusterWithStaleClaims(test: Test, refuse: (path: string) => boolean = () => false) {
+  const cluster = await scarceCluster(test);
+  const { server } = cluster;
+  // a relist proves that the cache has all objects
+  const lists = (): number => server.requests.filter((line) => /resourceclaims\?(?!.*watch=true)/.test(line)).length;
+  const relist = async (): Promise<void> => {
+    const before = lists();
+    server.store.compact();
+    server.dropWatches();
+    server.intercept = () => undefined;
+    await eventually('the claims are listed and watched', () => lists() > before && server.isWatched(claimsPath));
+  };
+  await eventually('the claims are watched', () => server.isWatched(claimsPath));
+  await relist();
+  const down = new FakeStatus(500, 'InternalError', 'down');
+  server.intercept = (_, path) => (path === claimsPath || refuse(path) ? down : undefined);
+  server.dropWatches();
+  return { ...cluster, relist };
+}
+
+void t.test('a device stays taken after a failed binding, although the cache lacks its allocation', async (t) => {
+  const { store, createPod, isBound, isRefused } = await clusterWithStaleClaims(t, (path) =>
+    path.endsWith('/a/binding'),
+  );
+  const statusOf = (name: string) => (store.get(resourceClaims, 'default', name) as ResourceClaim).status;
+  createPod('a', 'device');
+  await eventually('the binding has failed', () => statusOf('a')?.reservedFor?.length === 0);
+  store.delete(pods, 'default', 'a', undefined);
+  createPod('b', 'device');
+  await eventually('a decision', () => isBound('b') || isRefused('b'));
+  t.ok(statusOf('a')?.allocation);
+  t.equal(statusOf('b')?.allocation, undefined);
+});
+
+void t.test('a device is free again if its claim is allocated and deallocated while the watch is down', async (t) => {
+  const { store, createPod, isBound, relist } = await clusterWithStaleClaims(t);
+  createPod('a', 'device');
+  await eventually('a is bound', () => isBound('a'));
+  store.delete(pods, 'default', 'a', undefined);
+  store.patch(resourceClaims, 'default', 'a', { status: null }, '');
+  await relist();
+  createPod('b', 'device');
+  await t.resolves(eventually('b is bound', () => isBound('b')));
+});

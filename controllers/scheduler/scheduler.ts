@@ -2,7 +2,6 @@ import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { untilAborted } from '../../base/abort.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.ts';
-import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { silentLog, type Log } from '../../base/log.ts';
@@ -210,13 +209,9 @@ function followDevices(factory: InformerFactory, cache: ClusterCache, claims: Cl
     claims.changed();
     loop.changed('devices-changed');
   };
-  // An assumed allocation ends when the cached claim shows it. Otherwise it would hold the devices after their release.
-  const confirm = (claim: ResourceClaim): void => {
-    if (claim.status?.allocation) cache.devices.forget(claim);
-  };
   factory.informer(resourceClaims).addHandlers({
-    added: confirm,
-    updated: (_, claim) => confirm(claim),
+    added: (claim) => cache.devices.observe(claim),
+    updated: (_, claim) => cache.devices.observe(claim),
     deleted: (claim) => cache.devices.forget(claim),
   });
   for (const ref of [resourceClaims, deviceClasses, resourceSlices, deviceTaintRules])

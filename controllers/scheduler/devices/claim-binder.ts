@@ -76,11 +76,8 @@ export class ClaimBinder implements ReservePlugin {
         await this.#prepared(written, this.#boundMsOf(pod), signal);
       },
       unreserve: async () => {
-        for (const { claim } of allocations) this.#devices.forget(claim);
-        for (const claim of written) {
-          this.#devices.forget(claim);
-          await this.#release(pod, claim);
-        }
+        for (const { claim } of allocations) this.#devices.forgetUnlessWritten(claim);
+        for (const claim of written) await this.#release(pod, claim);
       },
     };
   }
@@ -116,8 +113,10 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /** Writes the allocation, if there is a new one, and reserves the claim for the pod. */
-  #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
-    return retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
+  async #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
+    const written = await retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
+    this.#devices.wrote(written);
+    return written;
   }
 
   async #writeOnce(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
@@ -160,6 +159,7 @@ export class ClaimBinder implements ReservePlugin {
   async #release(pod: Pod, claim: ResourceClaim): Promise<void> {
     const { name = '', namespace, uid } = claim.metadata ?? {};
     if (claim.metadata?.generateName?.endsWith('-extended-resources-')) {
+      this.#devices.forget(claim);
       await this.deleteClaim(claim);
       return;
     }

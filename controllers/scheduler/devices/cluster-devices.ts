@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { versionOf } from '../../../api/meta/kube-object.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type {
   AllocationResult,
@@ -34,8 +35,11 @@ const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
 export class ClusterDevices {
   readonly #listers: DeviceListers;
   readonly #clock: Clock;
-  /** allocations that the claim's status does not show yet, because the pod is still being bound; by claim UID */
-  readonly #assumed = new Map<string, AllocationResult>();
+  /**
+   * allocations that the cached claims do not show yet, by claim UID. A written allocation stays here until the cache
+   * has caught up with the write, whether or not its pod is bound
+   */
+  readonly #assumed = new Map<string, { readonly allocation: AllocationResult; writtenVersion?: number }>();
   #slices: readonly ResourceSlice[] | undefined;
   /** the DeviceClass that provides each extended resource, by resource name */
   #providers: Map<string, DeviceClass> | undefined;
@@ -99,10 +103,27 @@ export class ClusterDevices {
     return this.#assumed.has(metadata?.uid ?? '');
   }
   assume({ metadata }: ResourceClaim, allocation: AllocationResult): void {
-    this.#assumed.set(metadata?.uid ?? '', allocation);
+    this.#assumed.set(metadata?.uid ?? '', { allocation });
   }
   forget({ metadata }: ResourceClaim): void {
     this.#assumed.delete(metadata?.uid ?? '');
+  }
+  forgetUnlessWritten(claim: ResourceClaim): void {
+    if (this.#assumed.get(claim.metadata?.uid ?? '')?.writtenVersion === undefined) this.forget(claim);
+  }
+
+  /** Call it with the server's response to the write of an assumed allocation. */
+  wrote(claim: ResourceClaim): void {
+    const assumed = this.#assumed.get(claim.metadata?.uid ?? '');
+    if (assumed) assumed.writtenVersion = versionOf(claim);
+    const cached = this.current(claim);
+    if (cached) this.observe(cached);
+  }
+
+  /** Call it when a claim reaches the cache. After a relist, the claim may already have lost the allocation again. */
+  observe(claim: ResourceClaim): void {
+    const writtenVersion = this.#assumed.get(claim.metadata?.uid ?? '')?.writtenVersion ?? Infinity;
+    if (claim.status?.allocation || versionOf(claim) >= writtenVersion) this.forget(claim);
   }
 
   /** Returns an allocator for the present state. */
@@ -110,7 +131,8 @@ export class ClusterDevices {
     const rules = this.#listers.taintRules.list();
     this.#slices ??= this.#listers.slices.list().map((slice) => withRules(slice, rules));
     const written = this.#listers.deviceClaims.list().flatMap(({ status }) => status?.allocation ?? []);
-    const allocated = new AllocatedDevices([...written, ...this.#assumed.values()]);
+    const assumed = [...this.#assumed.values()].map(({ allocation }) => allocation);
+    const allocated = new AllocatedDevices([...written, ...assumed]);
     return new DeviceAllocator(this.#slices, allocated, (name) => this.classNamed(name), randomUUID);
   }
 
