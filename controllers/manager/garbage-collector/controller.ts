@@ -61,6 +61,7 @@ class GarbageCollector {
       added: (object) => this.#changed(ref, object),
       updated: (_, object) => this.#changed(ref, object),
       deleted: (object) => this.#removed(object.metadata?.uid ?? ''),
+      unwatched: () => this.#applyEffects(this.#graph.forget(ref)),
     }));
     this.#discovery = periodicController(context, context.settings.discoveryPeriodMs, (signal) =>
       this.#discover(signal),

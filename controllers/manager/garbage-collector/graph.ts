@@ -1,4 +1,5 @@
 import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
+import { resourceId } from '../../../client/discovery.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 
 export const orphanFinalizer = 'orphan';
@@ -129,6 +130,21 @@ export class OwnerGraph {
         isDeletingDependents: false,
       });
     else this.#nodes.delete(uid);
+    return effects;
+  }
+
+  /**
+   * Drops the objects of a resource that is no longer watched. They may still exist, so each one with dependents stays
+   * as a virtual node, to be looked up when its kind is served again.
+   */
+  forget(ref: ResourceRef): Effects {
+    const effects = noEffects();
+    for (const node of this.#nodes.values()) {
+      if (!node.ref || resourceId(node.ref) !== resourceId(ref)) continue;
+      for (const uid of this.remove(node.uid).examine) if (!node.dependents.has(uid)) effects.examine.add(uid);
+      node.isGone = false;
+      if (node.dependents.size > 0) effects.examine.add(node.uid);
+    }
     return effects;
   }
 

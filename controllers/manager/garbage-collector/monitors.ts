@@ -10,6 +10,11 @@ import type { ControllerContext } from '../controller-context.ts';
 const ignored = new Set(['events.v1.', 'events.v1.events.k8s.io']);
 const neededVerbs = ['delete', 'list', 'watch'];
 
+export interface MonitorHandlers extends InformerHandlers<KubeObject> {
+  /** called when the resource is no longer served in this version, so that no more events come */
+  unwatched(): void;
+}
+
 interface Monitor {
   readonly informer: Informer<KubeObject>;
   isSynced: boolean;
@@ -24,11 +29,11 @@ export class Monitors {
   readonly #context: ControllerContext;
   readonly #client: KubeClient;
   readonly #log: Log;
-  readonly #handlersOf: (ref: ResourceRef) => InformerHandlers<KubeObject>;
+  readonly #handlersOf: (ref: ResourceRef) => MonitorHandlers;
   readonly #monitors = new Map<string, Monitor>();
   #refs = new Map<string, ResourceRef>();
 
-  constructor(context: ControllerContext, handlersOf: (ref: ResourceRef) => InformerHandlers<KubeObject>) {
+  constructor(context: ControllerContext, handlersOf: (ref: ResourceRef) => MonitorHandlers) {
     this.#context = context;
     this.#client = context.client;
     this.#log = context.log;
@@ -65,12 +70,17 @@ export class Monitors {
       this.#refs.set(`${resource.group}/*|${resource.kind}`, resource);
       if (neededVerbs.every((verb) => resource.verbs.includes(verb))) found.set(resourceId(resource), resource);
     }
-    for (const [id, resource] of found) if (!ignored.has(id) && !this.#monitors.has(id)) this.#start(id, resource);
+    // Replace the monitors in one step, so that two versions of a resource never report the same object.
+    const stopping: Promise<void>[] = [];
     for (const [id, monitor] of this.#monitors) {
       if (found.has(id) || mayExist(monitor.informer.ref)) continue;
       this.#monitors.delete(id);
-      await monitor.stop?.();
+      if (!monitor.stop) continue;
+      stopping.push(monitor.stop());
+      this.#handlersOf(monitor.informer.ref).unwatched();
     }
+    for (const [id, resource] of found) if (!ignored.has(id) && !this.#monitors.has(id)) this.#start(id, resource);
+    await Promise.all(stopping);
   }
 
   async stop(): Promise<void> {

@@ -1,0 +1,67 @@
+import t, { type Test } from 'tap';
+import type { OwnerReference } from '../../../api/types/meta-v1.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { apiVersionOf, secrets } from '../../../client/resources.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import type { ResourceRef } from '../../../client/types.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { startControllerManager } from '../controller-manager.ts';
+import { log } from '../testing/cluster.ts';
+
+const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: true };
+const path = '/apis/example.com/v1/widgets';
+
+/** Starts a garbage collector. The Secret `top` owns a widget, which owns the Secret `leaf`. */
+async function widgetCluster(test: Test) {
+  const served: ResourceRef[] = [secrets, widgets];
+  const server = new FakeApiServer(served);
+  const { store } = server;
+  const create = (ref: ResourceRef, name: string, ...ownerReferences: OwnerReference[]): OwnerReference => {
+    const uid = store.create(ref, 'default', { metadata: { name, ownerReferences } }).metadata?.uid ?? '';
+    return { apiVersion: apiVersionOf(ref), kind: ref.kind, name, uid, blockOwnerDeletion: true };
+  };
+  const deleted = (name: string): Promise<unknown> =>
+    eventually(`the Secret "${name}" is deleted`, () => !store.find(secrets, 'default', name));
+  const widget = create(widgets, 'widget', create(secrets, 'top'));
+  create(secrets, 'leaf', widget);
+  create(secrets, 'lost', { ...widget, uid: 'no-such-uid' });
+  const client = createKubeClient({ servers: [await server.listen()] });
+  const controllers = ['garbage-collector-controller'];
+  const settings = { discoveryPeriodMs: 50 };
+  const manager = startControllerManager({ client, identity: 'm', leaderElect: false, controllers, settings, log });
+  test.teardown(async () => {
+    await manager.stop();
+    await client.close();
+    await server.close();
+  });
+  await deleted('lost');
+  await eventually('widgets are watched', () => server.isWatched(path));
+  return { served, server, store, deleted };
+}
+
+void t.test('an object that is deleted while its kind changes its version does not block its owner', async (t) => {
+  const { served, server, store, deleted } = await widgetCluster(t);
+  // the fake server has no objects in the new version
+  served[1] = { ...widgets, version: 'v2' };
+  await eventually('the old watch ends', () => !server.isWatched(path));
+  store.delete(secrets, 'default', 'top', { propagationPolicy: 'Foreground' });
+  await t.resolves(deleted('top'));
+});
+
+void t.test(
+  'dependents stay while their owner’s kind is not served, and go if it returns without the owner',
+  async (t) => {
+    const { served, server, store, deleted } = await widgetCluster(t);
+    served.pop();
+    await eventually('the watch ends', () => !server.isWatched(path));
+    store.delete(secrets, 'default', 'top', { propagationPolicy: 'Foreground' });
+    await deleted('top');
+    const discoveries = (): number => server.requests.filter((line) => line === 'GET /apis').length;
+    const before = discoveries();
+    await eventually('two more discoveries', () => discoveries() >= before + 2);
+    t.ok(store.find(secrets, 'default', 'leaf'), 'the widget may still exist');
+    store.delete(widgets, 'default', 'widget', undefined);
+    served.push(widgets);
+    await t.resolves(deleted('leaf'));
+  },
+);
