@@ -107,3 +107,16 @@ void t.test('the backoff of a failed pod is forgotten when its node is deleted',
     await eventually('the controller has seen the deletion', () => desired() === 0);
   }
 });
+
+void t.test('a DaemonSet restores its current revision if a user deletes it', async (test) => {
+  const options = { controllers: ['daemonset-controller'], leaderElect: false };
+  const { store, create, list } = await startCluster(test, options);
+  const selector = { matchLabels: { app: 'web' } };
+  create(daemonSets, { metadata: { name: 'agent' }, spec: { selector, template: template('web:1') } });
+  // The set's own status write causes one more sync, so only the later deletions need a watch of revisions.
+  for (let round = 0; round < 4; round++) {
+    await eventually('the revision exists', () => list(controllerRevisions).length === 1);
+    store.delete(controllerRevisions, 'default', list(controllerRevisions)[0]?.metadata?.name ?? '', undefined);
+  }
+  await test.resolves(eventually('the revision exists', () => list(controllerRevisions).length === 1));
+});

@@ -6,7 +6,7 @@ import { elapsedMs, type Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
-import { daemonSets, nodes } from '../../../client/resources.ts';
+import { controllerRevisions, daemonSets, nodes } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -39,7 +39,7 @@ export function daemonSetController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'daemonset',
     for: daemonSets,
-    owns: [daemons.owned],
+    owns: [daemons.owned, controllerRevisions],
     watches: [
       watch(nodes, {
         when: changed(({ metadata, spec }) => [metadata?.labels, spec?.taints]),
