@@ -21,6 +21,9 @@ export const isExpired = (error: unknown): error is ApiError => isCode(error, 41
 export const isForbidden = (error: unknown): error is ApiError => isCode(error, 403);
 export const isInvalid = (error: unknown): error is ApiError => isCode(error, 422);
 
+/** True if no API server answered, or if it could not reach its store. */
+export const isOutage = (error: unknown): error is ApiError => [0, 503, 504].some((code) => isCode(error, code));
+
 /** True if the API server could not call a webhook. Only the message tells this 500 from others. */
 export const isWebhookDown = (error: unknown): error is ApiError =>
   isCode(error, 500) && error.message.includes('failed calling webhook "');

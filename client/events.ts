@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Event } from '../api/types/core-v1.ts';
 import { BoundedQueue } from '../base/bounded-queue.ts';
-import { elapsedMs, rfc3339, systemClock, type Clock } from '../base/clock.ts';
+import { elapsedMs, rfc3339, sleep, systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
-import { isNotFound, messageOf } from './api-errors.ts';
+import { isAlreadyExists, isNotFound, isOutage, messageOf } from './api-errors.ts';
 import { apiVersionOf, events } from './resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
 
@@ -17,6 +17,10 @@ const burstPerObject = 25;
 const refillMs = 300_000;
 /** how long `stop` waits for queued events to be sent; it drops the rest */
 const drainMs = 1_000;
+/** In an outage, an event is sent up to 12 times, as in client-go. The pause doubles up to client-go's 10 s. */
+const triesMax = 12;
+const retryMsFirst = 250;
+const retryMsMax = 10_000;
 
 export type EventType = 'Normal' | 'Warning';
 
@@ -84,7 +88,7 @@ class Recorder implements EventRecorder {
   readonly #written = new LruCache<Written>();
   readonly #budgets = new LruCache<{ tokens: number; atMs: number }>();
   #sending: Promise<void> | undefined;
-  #stopped = false;
+  readonly #stop = new AbortController();
   #sequence = 0;
 
   constructor(options: EventRecorderOptions) {
@@ -102,7 +106,8 @@ class Recorder implements EventRecorder {
     fieldPath?: string,
   ): void {
     const { metadata } = object;
-    if (this.#stopped || !metadata?.name || !this.#takeToken(`${metadata.uid ?? metadata.name} ${type}`)) return;
+    if (this.#stop.signal.aborted || !metadata?.name) return;
+    if (!this.#takeToken(`${metadata.uid ?? metadata.name} ${type}`)) return;
     const now = rfc3339(this.#clock.nowMs());
     const namespace = metadata.namespace ?? 'default';
     // As in client-go, names end with the time in nanoseconds in hex. That makes them unique without random numbers.
@@ -135,7 +140,7 @@ class Recorder implements EventRecorder {
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#stop.abort(new Error('the event recorder was stopped'));
     if (!this.#sending) return;
     const cancel = this.#clock.after(drainMs, () => this.#queue.clear());
     await this.#sending;
@@ -146,16 +151,27 @@ class Recorder implements EventRecorder {
     await Promise.resolve();
     for (let event = this.#queue.shift(); event; event = this.#queue.shift()) {
       try {
-        await this.#write(event);
+        await this.#writeWithRetries(event);
       } catch (error) {
         this.#log.debug({ error: messageOf(error), reason: event.reason }, 'could not write an event');
-        if (this.#stopped) this.#queue.clear();
+        if (this.#stop.signal.aborted) this.#queue.clear();
       }
     }
     this.#sending = undefined;
   }
 
-  async #write(event: Event): Promise<void> {
+  async #writeWithRetries(event: Event): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#write(event, tries > 1);
+      } catch (error) {
+        if (!isOutage(error) || tries === triesMax) throw error;
+      }
+      await sleep(Math.min(retryMsMax, retryMsFirst * 2 ** (tries - 1)), this.#clock, this.#stop.signal);
+    }
+  }
+
+  async #write(event: Event, isRetry: boolean): Promise<void> {
     const resource = this.#options.client.resource(events);
     const { involvedObject: object, lastTimestamp, type, reason, message } = event;
     const key = createHash('sha1')
@@ -173,7 +189,12 @@ class Recorder implements EventRecorder {
         if (!isNotFound(error)) throw error;
       }
     }
-    await resource.create(event, event.metadata.namespace);
+    try {
+      await resource.create(event, event.metadata.namespace);
+    } catch (error) {
+      // an earlier try has created the event, but its response was lost
+      if (!isRetry || !isAlreadyExists(error)) throw error;
+    }
     this.#written.set(key, { name: event.metadata.name ?? '', namespace: event.metadata.namespace ?? '', count: 1 });
   }
 
