@@ -30,6 +30,17 @@ void t.test('proxyPath splits the path after /proxy, and cleans the rest as kube
   t.strictSame(proxyPath('/api/v1/nodes/n/proxy/pods', false), { prefix: '/api/v1/nodes/n/proxy', rest: '/pods' });
 });
 
+void t.test('proxyPath splits the decoded path, which is the one that was authorized', async (t) => {
+  const prefix = '/api/v1/namespaces/x/pods/web:80/proxy';
+  for (const path of [
+    '/api/v1/namespaces/x/pods/web:80/proxy%2Fa/b',
+    '/api/v1/namespaces/x/pods/web%3A80%2Fproxy/a/b',
+    '//api/v1/namespaces/x/pods/web:80/proxy/a/b',
+  ]) {
+    t.strictSame(proxyPath(path, true), { prefix, rest: '/a/b' }, path);
+  }
+});
+
 void t.test('rewrittenLocation keeps the backend’s redirects inside the proxy', async (t) => {
   const rewrite = (location: string): string => rewrittenLocation(location, '10.0.0.1:80', 'api:6443', '/p/proxy');
   t.equal(rewrite('/login?a=b'), '/p/proxy/login?a=b');

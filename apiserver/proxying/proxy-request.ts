@@ -23,17 +23,16 @@ interface ProxyPath {
 }
 
 /**
- * Splits `/api/v1/namespaces/x/pods/web/proxy/a/b` into `…/proxy` and `/a/b`. Like kube-apiserver, it decodes and
- * cleans the rest, and escapes it again. Clients send `/proxy/a%2Fb` and `/proxy//a/b` for `/a/b`.
+ * Splits `/api/v1/namespaces/x/pods/web/proxy/a/b` into `…/proxy` and `/a/b`. Like kube-apiserver, it decodes the path
+ * first, cleans it, and escapes it again. Clients send `/proxy/a%2Fb` and `/proxy//a/b` for `/a/b`.
  */
 export function proxyPath(path: string, isNamespaced: boolean): ProxyPath {
-  const parts = path.split('/');
-  const end = isNamespaced ? 8 : 6;
-  const prefix = parts.slice(0, end).join('/');
+  const parts = decodeURIComponent(path).split('/');
+  const end = parts.indexOf('v1') + (isNamespaced ? 6 : 4);
+  const prefix = requestPath(parts.slice(0, end).join('/'));
   if (parts.length <= end) return { prefix, rest: '' };
-  const decoded = decodeURIComponent(path.slice(prefix.length));
-  const clean = requestPath(decoded);
-  return { prefix, rest: decoded.endsWith('/') && clean !== '/' ? `${clean}/` : clean };
+  const clean = requestPath(parts.slice(end).join('/'));
+  return { prefix, rest: parts.at(-1) === '' && clean !== '/' ? `${clean}/` : clean };
 }
 
 /** Rewrites a redirect or link that points at the backend, so that it goes through the proxy. */
