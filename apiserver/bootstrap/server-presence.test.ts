@@ -80,6 +80,16 @@ void t.test('the Endpoints include a real kube-apiserver, whose master lease key
   t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
 });
 
+void t.test('a running server announces itself again after its record was deleted', async (t) => {
+  const client = new MemoryEtcd().client();
+  const server = await startTestServer({ etcdClient: client, advertiseAddress: '10.95.0.1' });
+  t.teardown(() => server.stop());
+  const { key } = recordOf('10.95.0.1', server.server.port);
+  await client.write({ guards: [], operations: [{ delete: { key } }] });
+  await eventually('the record is back', async () => (await client.range({ key })).count === 1);
+  t.equal(await subsetsOf(server), `10.95.0.1:${server.server.port}`);
+});
+
 void t.test('a server that stops during its first announcement withdraws it', async (t) => {
   const client = new MemoryEtcd().client();
   const storages = new Storages(client, '/registry', new TestClock(), silentLog);

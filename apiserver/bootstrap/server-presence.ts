@@ -108,15 +108,18 @@ export class ServerPresence {
 
   async #renew(): Promise<void> {
     const { client, self, id } = this.#options;
+    const { name, value } = announcementOf(self, id);
+    const key = this.#leases + name;
     const renewal = renewalOf(beatTimeMs());
-    if (renewal === this.#renewal) return;
-    if (this.#lease !== undefined && (await client.leaseKeepAlive(this.#lease)) > 0) {
-      this.#renewal = renewal;
-      return;
+    // a lease outlives a key that an operator has deleted
+    if (this.#lease !== undefined && (await client.range({ key, serializable: true })).count > 0) {
+      if (renewal === this.#renewal || (await client.leaseKeepAlive(this.#lease)) > 0) {
+        this.#renewal = renewal;
+        return;
+      }
     }
     const lease = await client.leaseGrant(leaseSeconds);
-    const { name, value } = announcementOf(self, id);
-    await client.write({ guards: [], operations: [{ put: { key: this.#leases + name, value, lease } }] });
+    await client.write({ guards: [], operations: [{ put: { key, value, lease } }] });
     this.#lease = lease;
     this.#renewal = renewal;
   }
