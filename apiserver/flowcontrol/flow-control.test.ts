@@ -208,6 +208,24 @@ function controllerOf(seats: number, more: Partial<{ levels: PriorityLevelConfig
   });
 }
 
+void t.test('the counters of a flow schema end when it is deleted', async (t) => {
+  const stored = { changes: 0, all: () => [...schemas, ...added] };
+  let added: FlowSchema[] = [];
+  const options = { schemas: stored, levels: fixed(levels), seats: 60, clock: systemClock, objectsOf: () => 1 };
+  const controller = new FlowController(options);
+  const { spec } = schemas.find(({ metadata }) => metadata?.name === 'global-default')!;
+  for (const name of ['', 'a', 'b', 'c', '']) {
+    added = name === '' ? [] : [{ metadata: { name }, spec: { ...spec!, matchingPrecedence: 2 } }];
+    stored.changes++;
+    const ctx = fakeContext({ user: { name: 'jane', groups: [authenticated] }, info: { resource: 'pods' } });
+    await flowStage(controller)(ctx, async () => {});
+  }
+  t.strictSame(
+    [...controller.counts].map(({ schema, dispatched }) => [schema, dispatched]),
+    [['global-default', 2]],
+  );
+});
+
 void t.test('flowStage holds a seat per request, and responds 429 if none is free', async (t) => {
   const controller = controllerOf(60);
   t.teardown(() => controller.stop());

@@ -59,6 +59,9 @@ function withMandatory<T extends { metadata?: { name?: string } }>(stored: reado
   return [...stored, ...lacking];
 }
 
+const countKey = ({ metadata, spec }: FlowSchema): string =>
+  `${metadata?.name}/${spec?.priorityLevelConfiguration.name}`;
+
 /** Implements API Priority and Fairness: assigns requests to flows and priority levels, using stored FlowSchemas. */
 export class FlowController {
   readonly #options: FlowControllerOptions;
@@ -119,6 +122,8 @@ export class FlowController {
     this.#schemas = sortedByPrecedence(all).filter(({ spec }) =>
       this.#levels.has(spec?.priorityLevelConfiguration.name ?? ''),
     );
+    const flows = new Set(this.#schemas.map(countKey));
+    for (const key of this.#counts.keys()) if (!flows.has(key)) this.#counts.delete(key);
   }
 
   classify(user: User, info: RequestInfo): Classified | undefined {
@@ -137,7 +142,7 @@ export class FlowController {
   }
 
   countOf({ schema, level }: Classified): FlowCount {
-    const key = `${schema.metadata?.name ?? ''}/${level.name}`;
+    const key = countKey(schema);
     let count = this.#counts.get(key);
     if (count === undefined) {
       count = { schema: schema.metadata?.name ?? '', level: level.name, dispatched: 0, rejected: {} };
