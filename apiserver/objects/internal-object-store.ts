@@ -15,23 +15,22 @@ import type { WatchCache } from '../storage/watch-cache.ts';
 import type { ObjectServices, ObjectWrite } from './object-write.ts';
 import { inRequestedVersion } from './stored-version.ts';
 
-/** The maximum number of lists that are cached as arrays. Lists of many namespaces could otherwise fill the memory. */
+/** The maximum number of cached lists of one resource. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
 
 type WithMetadata = Pick<KubeObject, 'metadata'>;
 
-interface KnownList {
-  /** The cache whose change count is in `changes`. Held weakly, so that it can be freed when its CRD changes. */
-  readonly cache: WeakRef<WatchCache>;
+/** The lists that were read from a cache since its last change. */
+interface KnownLists {
   readonly changes: number;
-  readonly objects: readonly KubeObject[];
+  readonly byPlace: Map<string, readonly KubeObject[]>;
 }
 
 /** Reads and writes objects for the server itself, without authentication and admission. */
 export class InternalObjectStore implements ObjectStore {
   readonly #services: () => ObjectServices;
   readonly #catalog: ResourceCatalog;
-  readonly #lists = new Map<string, KnownList>();
+  readonly #lists = new WeakMap<WatchCache, KnownLists>();
 
   constructor(services: () => ObjectServices, catalog: ResourceCatalog) {
     this.#catalog = catalog;
@@ -58,11 +57,16 @@ export class InternalObjectStore implements ObjectStore {
     const { changes } = cache;
     const listed = namespace === '' ? prefix : `${prefix}${namespace}/`;
     const key = `${group}/${entry.info.version}${listed}`;
-    const known = this.#lists.get(key);
-    if (known?.changes === changes && known.cache.deref() === cache) return known.objects;
-    const objects = [...cache.range(listed)].map((stored) => inRequestedVersion(entry, stored).object);
-    if (this.#lists.size >= listsMax) this.#lists.clear();
-    this.#lists.set(key, { cache: new WeakRef(cache), changes, objects });
+    let known = this.#lists.get(cache);
+    if (known?.changes !== changes || known.byPlace.size > listsMax) {
+      known = { changes, byPlace: new Map() };
+      this.#lists.set(cache, known);
+    }
+    let objects = known.byPlace.get(key);
+    if (objects === undefined) {
+      objects = [...cache.range(listed)].map((stored) => inRequestedVersion(entry, stored).object);
+      known.byPlace.set(key, objects);
+    }
     return objects;
   }
 

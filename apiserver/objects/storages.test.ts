@@ -1,10 +1,15 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
+import { pod } from '../../api/kinds/core/pod.ts';
+import { collectGarbage } from '../../base/system/release-memory.ts';
+import type { Operation } from '../storage/etcd-client.ts';
+import { encodeForStore } from '../storage/stored-json.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { EndpointServices } from '../endpoints/resource-request.ts';
 import { InternalObjectStore } from './internal-object-store.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { ResourceCatalog } from '../registry/catalog.ts';
+import { ResourceCatalog, type CustomSource } from '../registry/catalog.ts';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { Storages } from './storages.ts';
 import { cronTabs, entriesOf } from '../testing/custom-definitions.ts';
@@ -64,6 +69,33 @@ void t.test('InternalObjectStore.list applies the new defaults after a CRD chang
   custom = entriesOf(definitionOf('2 * * * *'));
   changes++;
   t.strictSame(await list(), [{ image: 'x', cronSpec: '2 * * * *' }]);
+});
+
+void t.test('InternalObjectStore.list does not keep the objects of emptied namespaces in memory', async (t) => {
+  const client = new MemoryEtcd().client();
+  const storages = new Storages(client, 'registry', systemClock, silentLog);
+  t.teardown(() => storages.stop());
+  const { prefix, store } = storages.of(pod);
+  store.cache.start();
+  const services = { storageOf: (entry) => storages.of(entry) } as Partial<EndpointServices> as EndpointServices;
+  const objects = new InternalObjectStore(() => services, new ResourceCatalog({} as CustomSource));
+  const write = async (operation: Operation): Promise<boolean> =>
+    store.cache.waitFor((await client.write({ guards: [], operations: [operation] })).revision, 60_000);
+  const listed = async (namespace: string): Promise<WeakRef<object>> =>
+    new WeakRef(await objects.list('', 'pods', namespace));
+
+  const lists: WeakRef<object>[] = [];
+  for (const namespace of ['a', 'b', 'c']) {
+    const key = `${prefix}${namespace}/web`;
+    const value = encodeForStore({ kind: 'Pod', apiVersion: 'v1', metadata: { name: 'web', namespace } });
+    await write({ put: { key, value } });
+    lists.push(await listed(namespace));
+    await write({ delete: { key } });
+  }
+  t.equal(await objects.list('', 'pods', 'd'), await objects.list('', 'pods', 'd'), 'an unchanged list is reused');
+  await setImmediate();
+  collectGarbage();
+  t.strictSame(lists.filter((list) => list.deref() !== undefined).length, 0);
 });
 
 void t.test('a request that still uses an outdated CRD does not stop the cache of the current CRD', async (t) => {
