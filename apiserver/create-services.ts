@@ -1,3 +1,4 @@
+import { ipAddress } from '../api/kinds/networking/ip-address.ts';
 import { featuresOf } from '../api/schema/features.ts';
 import type { EtcdClient } from './storage/etcd-client.ts';
 import type { Storages } from './objects/storages.ts';
@@ -84,6 +85,7 @@ export function createServices(foundation: ServiceDependencies): EndpointService
         ...(options.serviceNodePorts && { nodePorts: options.serviceNodePorts }),
         prefix: storages.prefix,
         services: storages.of(service).store.cache,
+        addresses: storages.of(ipAddress).store.cache,
       }),
     },
   };

@@ -11,6 +11,7 @@ import { guardManagedFields, isUnchanged, manageConvertedFields } from './field-
 import { checkLarge, completeLarge, isLargeChange, preparedLarge } from './large-steps.ts';
 import {
   bumpGeneration,
+  checkAllocationAttempts,
   copyForAllocator,
   fillDefaults,
   normalized,
@@ -46,11 +47,15 @@ export async function changeObject(
   /** the response, if it differs from the stored object */
   let shown: KubeObject | undefined;
   let previous: { readonly revision: number; readonly change: NextVersion } | undefined;
+  let lostRaces = 0;
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     // The object is unchanged, so another Service took the chosen addresses or ports. A second admission would charge
     // quotas again, and with a slow webhook we could lose every race.
-    if (previous?.revision === stored.modRevision && previous.change.reallocate) return previous.change.reallocate();
+    if (previous?.revision === stored.modRevision && previous.change.reallocate) {
+      checkAllocationAttempts(entry, name, ++lostRaces);
+      return previous.change.reallocate();
+    }
     const current = inRequestedVersion(entry, stored).object;
     // with `isComplete`, no worker thread is needed: the defaults are set, and the large fields are unchanged
     const large = options.isComplete !== true && isLargeChange(write, current, stored.storedBytes);

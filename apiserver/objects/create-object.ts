@@ -1,6 +1,6 @@
 import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { newAlreadyExists, newConflict, newGenerateNameConflict, StatusError } from '../../api/meta/status.ts';
+import { newAlreadyExists, newGenerateNameConflict, StatusError } from '../../api/meta/status.ts';
 import { loadWarnings } from '../../api/warnings/simulation-warnings.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { CachedObject } from '../storage/cached-object.ts';
@@ -9,6 +9,7 @@ import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { guardManagedFields, manageConvertedFields } from './field-management.ts';
 import { checkLarge, isLarge } from './large-steps.ts';
 import {
+  checkAllocationAttempts,
   copyForAllocator,
   fillDefaults,
   generatedName,
@@ -23,8 +24,6 @@ import { validateNew } from './validate.ts';
 
 /** The maximum number of names to try if `generateName` produces one that exists. */
 const generateTriesMax = 8;
-/** The maximum attempts to allocate a Service's addresses and ports; another API server may take them first. */
-const allocateTriesMax = 64;
 /** A copy of another object has these fields. Webhooks that saw them would take it for an existing or deleted one. */
 const serverFields = ['uid', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const;
 
@@ -115,10 +114,7 @@ async function store(
     const details = { ...reserved, onTaken, keepsManagers: write.keepsManagers };
     const made = await withLease(write, (lease) => storage.store.create(key, stored, lease, details));
     if (made !== undefined || !lostRace) return made;
-    if (attempt === allocateTriesMax) {
-      const why = 'other Services took the chosen addresses or ports first; please try again';
-      throw newConflict(groupResourceOf(entry), object.metadata?.name ?? '', why);
-    }
+    checkAllocationAttempts(entry, object.metadata?.name ?? '', attempt);
   }
 }
 

@@ -20,6 +20,8 @@ import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
 
 const generatedNameLengthMax = 63;
 const suffixLength = 5;
+/** The maximum attempts to allocate a Service's addresses and ports; another API server may take them first. */
+const allocateTriesMax = 64;
 
 /** Returns a name that begins with `generateName`, shortened so that the result has at most 63 characters. */
 export const generatedName = (base: string): string =>
@@ -69,6 +71,13 @@ export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: Writ
 export function copyForAllocator(object: KubeObject): KubeObject {
   const spec = object['spec'] as ServiceSpec | undefined;
   return { ...object, spec: { ...spec, ...(spec?.ports && { ports: spec.ports.map((port) => ({ ...port })) }) } };
+}
+
+/** Throws 409 if a write of a Service has `failed` too often to get its addresses and ports. */
+export function checkAllocationAttempts(entry: ResourceEntry, name: string, failed: number): void {
+  if (failed < allocateTriesMax) return;
+  const why = 'other Services took the chosen addresses or ports first; please try again';
+  throw newConflict(groupResourceOf(entry), name, why);
 }
 
 const subresourceFields: Readonly<Record<string, string>> = {

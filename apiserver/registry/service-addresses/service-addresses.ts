@@ -6,6 +6,7 @@ import { clusterIpOutOfRange, clusterIpTaken } from '../../../api/kinds/core/ser
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
 import type { ReservedKeys } from '../../storage/resource-store.ts';
+import type { WatchCache } from '../../storage/watch-cache.ts';
 import type { Allocator } from '../resource-entry.ts';
 import { addressOf, canonical, clusterIpsOf } from './address-object.ts';
 import { settleIpFamilies } from './ip-families.ts';
@@ -18,6 +19,8 @@ const randomPicksMax = 64;
 
 export interface ServiceAddressesOptions extends NodePortsOptions {
   readonly ranges: ServiceRanges;
+  /** the watch cache of IPAddresses, some of which may belong to no Service */
+  readonly addresses: WatchCache;
 }
 
 const ipsOnlyIn = (service: Service | undefined, other: Service | undefined): string[] =>
@@ -103,7 +106,7 @@ export class ServiceAddresses implements Allocator {
     spec.clusterIPs = ips;
   }
 
-  /** Returns an address that is free according to the cache. The transaction checks that it really is free. */
+  /** Returns an address that is free according to the caches. The transaction checks that it really is free. */
   #freeIp(family: IpFamily): string {
     const { services } = this.#options;
     const used = new Set<string>();
@@ -118,14 +121,15 @@ export class ServiceAddresses implements Allocator {
   }
 
   #freeIn(range: ServiceRange, used: ReadonlySet<string>): string | undefined {
+    const isFree = (ip: string): boolean => !used.has(ip) && this.#options.addresses.get(this.#ipKey(ip)) === undefined;
     const first = Math.max(1, range.staticBand);
     const usable = range.size - 1 - first;
     for (let i = 0; i < randomPicksMax; i++) {
       const ip = range.at(first + this.#random.below(usable));
-      if (!used.has(ip)) return ip;
+      if (isFree(ip)) return ip;
     }
     for (let offset = range.size - 2; offset > 0; offset--) {
-      if (!used.has(range.at(offset))) return range.at(offset);
+      if (isFree(range.at(offset))) return range.at(offset);
     }
     return undefined;
   }
