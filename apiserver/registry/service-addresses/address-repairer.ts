@@ -11,6 +11,7 @@ import type { WatchCache } from '../../storage/watch-cache.ts';
 import type { ResourceEntry } from '../resource-entry.ts';
 import { addressOf } from './address-object.ts';
 import { planRepairs, type AddressRepair } from './address-repair.ts';
+import { nodePortKeys, nodePortsOf } from './node-ports.ts';
 
 /** the interval between periodic checks, as in kube-apiserver */
 const periodMs = 3 * 60_000;
@@ -22,13 +23,35 @@ const deletionDelayMs = 1_000;
 
 export interface AddressRepairerOptions {
   readonly client: EtcdClient;
-  readonly storages: { of(entry: ResourceEntry): Storage };
+  readonly storages: { readonly prefix: string; of(entry: ResourceEntry): Storage };
   readonly clock?: Clock;
   readonly log: Log;
 }
 
+const objectsOf = (cache: WatchCache) => [...cache.range(cache.prefix)].map(({ object }) => object);
+
+/** False if the cache may lack a Service. Its reservations then look unused, but must stay. */
+const hasAll = (services: WatchCache): boolean => services.ready && services.unreadable(services.prefix) === undefined;
+
+/** Releases the node ports that no Service has, as after the forced deletion of an unreadable one. */
+async function releaseNodePorts({ client, storages, log }: AddressRepairerOptions): Promise<void> {
+  const services = storages.of(service).store.cache;
+  const range = nodePortKeys(storages.prefix);
+  const { kvs } = await client.range({ ...range, keysOnly: true, serializable: true });
+  if (!hasAll(services)) return;
+  const used = new Set((objectsOf(services) as Service[]).flatMap(nodePortsOf));
+  const { revision } = services;
+  for (const { key, modRevision } of kvs) {
+    const port = Number(key.slice(range.key.length));
+    if (used.has(port) || modRevision > revision) continue;
+    const { succeeded } = await client.write({ guards: [{ key, modRevision }], operations: [{ delete: { key } }] });
+    if (succeeded) log.warn({ port }, 'released a node port that no Service has');
+  }
+}
+
 /**
- * Keeps IPAddress objects in sync with the Services' IPs, even if a user deletes an IPAddress. Runs in each API server.
+ * Keeps IPAddress objects in sync with the Services' IPs, even if a user deletes an IPAddress, and releases unused node
+ * ports. Runs in each API server.
  */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
   const { client, storages, clock = systemClock, log } = options;
@@ -65,9 +88,10 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
         unsubscribe = undefined;
       },
     });
-    const objectsOf = (cache: WatchCache) => [...cache.range(cache.prefix)].map(({ object }) => object);
     const all = [objectsOf(services) as Service[], objectsOf(addresses) as IPAddress[]] as const;
-    for (const each of planRepairs(...all, clock.nowMs())) await repair(each);
+    const repairs = planRepairs(...all, clock.nowMs()).filter((each) => each.service !== undefined || hasAll(services));
+    for (const each of repairs) await repair(each);
+    await releaseNodePorts(options);
   };
   const run = (): void => {
     cancelCheck = undefined;

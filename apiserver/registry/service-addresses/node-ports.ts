@@ -32,10 +32,16 @@ interface TakenPorts {
   readonly revision: number;
 }
 
-const nodePortsOf = (service: Service | undefined): number[] => {
+export const nodePortsOf = (service: Service | undefined): number[] => {
   const { ports = [], healthCheckNodePort = 0 } = service?.spec ?? {};
   return [...new Set([...ports.map((port) => port.nodePort ?? 0), healthCheckNodePort].filter((port) => port > 0))];
 };
+
+/** Returns the range of the keys that reserve node ports. Each consists of `key` and a port. */
+export function nodePortKeys(prefix: string): { key: string; rangeEnd: string } {
+  const key = `${prefix}servicenodeports/`;
+  return { key, rangeEnd: prefixEnd(key) };
+}
 
 function portsOnlyIn(service: Service | undefined, other: Service | undefined): number[] {
   const known = new Set(nodePortsOf(other));
@@ -67,7 +73,7 @@ export class NodePorts {
       ...portsOnlyIn(before, service).map((port) => ({ delete: { key: this.#portKey(port) } })),
     ];
     return added.length > portGuardsMax
-      ? { rangeGuard: { ...this.#allPortKeys(), revision: taken.revision }, operations }
+      ? { rangeGuard: { ...nodePortKeys(this.#options.prefix), revision: taken.revision }, operations }
       : { guards: added.map((key) => ({ key, modRevision: 0 })), operations };
   }
 
@@ -75,13 +81,8 @@ export class NodePorts {
     return nodePortsOf(service).map((port) => this.#portKey(port));
   }
 
-  #portKey(port: number | ''): string {
-    return `${this.#options.prefix}servicenodeports/${port}`;
-  }
-
-  #allPortKeys(): { key: string; rangeEnd: string } {
-    const key = this.#portKey('');
-    return { key, rangeEnd: prefixEnd(key) };
+  #portKey(port: number): string {
+    return `${nodePortKeys(this.#options.prefix).key}${port}`;
   }
 
   /** Returns the node ports in use. Skips the read from the store if the Service needs no new port. */
@@ -92,7 +93,7 @@ export class NodePorts {
       (allocatesNodePorts(service) && (service.spec?.ports ?? []).some(({ nodePort }) => !nodePort)) ||
       (needsHealthCheck(service.spec) && !needsHealthCheck(before?.spec));
     if (!needsMore) return { ports: own, revision: 0 };
-    const range = this.#allPortKeys();
+    const range = nodePortKeys(this.#options.prefix);
     const { kvs, revision } = await this.#options.client.range({ ...range, keysOnly: true });
     const reserved = new Set(kvs.map(({ key }) => Number(key.slice(range.key.length))));
     return { ports: new Set([...reserved, ...(await this.#unreservedPorts(reserved))]), revision };
