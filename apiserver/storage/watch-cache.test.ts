@@ -204,6 +204,31 @@ void t.test('a cache whose conversion keeps failing spends a small part of its t
   t.ok(busyMs >= 500 && busyMs <= 6000, `${busyMs} ms of a minute`);
 });
 
+void t.test('a cache whose conversion fails at once backs off, until a request waits for it', async (t) => {
+  const clock = new TestClock();
+  let tries = 0;
+  let isBroken = true;
+  const codec: ObjectCodec = {
+    fromStored: (objects) => (tries++, isBroken ? Promise.reject(new Error('refused')) : objects),
+    toStored: (object) => object,
+  };
+  const cache = new WatchCache({ prefix, client: await storeWithObject(), clock, codec });
+  cache.start();
+  t.teardown(() => cache.stop());
+  const pass = async (ms: number): Promise<void> => {
+    for (let step = 0; step < ms / 100; step++) {
+      await nextTurn();
+      clock.advance(100);
+    }
+  };
+  await pass(60_000);
+  t.ok(tries >= 6 && tries <= 15, `${tries} tries in a minute`);
+  isBroken = false;
+  const filled = cache.waitFor(0, 500);
+  await pass(500);
+  t.equal(await filled, true);
+});
+
 void t.test('the cache reaches each revision of another resource without waiting for a timer', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client, clock: new TestClock() });

@@ -76,6 +76,8 @@ export class WatchCache {
    */
   readonly #unreadable = new Map<string, string>();
   #retries = 0;
+  /** when the current series of failed lists began */
+  #failingSinceMs = 0;
   #cancelTimer: (() => void) | undefined;
   #cancelProgress: (() => void) | undefined;
   /** callers that wait for the same revision share a progress request */
@@ -233,6 +235,7 @@ export class WatchCache {
 
   async #fill(isRetry = false): Promise<void> {
     const startedMs = this.#clock.monotonicMs();
+    if (!isRetry) this.#failingSinceMs = startedMs;
     try {
       this.#unreadable.clear();
       const { entries, revision } = await this.#list();
@@ -252,9 +255,12 @@ export class WatchCache {
     } catch (error) {
       if (this.#stopped) return;
       if (!isRetry) this.#log.warn({ prefix: this.#prefix, error: messageOf(error) }, 'cannot list objects; retrying');
-      // pause 20 times as long as the attempt took, because each attempt calls the conversion webhook for all objects
-      const pauseMs = error instanceof EtcdError ? 0 : 20 * (this.#clock.monotonicMs() - startedMs);
-      this.#refill(error, Math.min(retryDelayMs + pauseMs, retryDelayMsMax));
+      if (error instanceof EtcdError) return this.#refill(error);
+      // Pause 20 times as long as the attempt took, because each attempt calls the conversion webhook for all objects.
+      // Also back off while no request waits, because the webhook may be gone for good.
+      const nowMs = this.#clock.monotonicMs();
+      const delayMs = Math.min(retryDelayMs + 20 * (nowMs - startedMs), retryDelayMsMax);
+      this.#refill(error, delayMs, nowMs + Math.min(nowMs - this.#failingSinceMs, retryDelayMsMax));
     }
   }
 
@@ -291,7 +297,8 @@ export class WatchCache {
     }
   }
 
-  #refill(error: unknown, delayMs = retryDelayMs): void {
+  /** Lists again after `delayMs`. Before `idleUntilMs`, it does so only if a caller waits for the cache. */
+  #refill(error: unknown, delayMs = retryDelayMs, idleUntilMs = -Infinity): void {
     this.#filling++;
     this.#watch?.cancel();
     this.#watch = undefined;
@@ -303,7 +310,11 @@ export class WatchCache {
       this.#log.warn({ prefix: this.#prefix, kind, err: error }, 'watch of the store ended; listing again');
       this.#subscribers.reset();
     }
-    this.#cancelTimer = this.#clock.after(wasReady ? 0 : delayMs, () => void this.#fill(!wasReady));
+    const retry = (): void => {
+      if (this.#readyWaiters.size > 0 || this.#clock.monotonicMs() >= idleUntilMs) void this.#fill(!wasReady);
+      else this.#cancelTimer = this.#clock.after(retryDelayMs, retry);
+    };
+    this.#cancelTimer = this.#clock.after(wasReady ? 0 : delayMs, retry);
   }
 
   #receive(events: readonly StoreEvent[], upTo: number, filling: number): void {
