@@ -38,6 +38,21 @@ void t.test('a definition is established while the clean-up of another one hangs
   await eventually('the first definition is gone', async () => (await admin.request('GET', path)).status === 404);
 });
 
+void t.test('deleting many definitions at once causes no warning of a memory leak', async (t) => {
+  const { admin, stop } = await startTestServer();
+  t.teardown(stop);
+  const warnings = t.capture(process, 'emitWarning');
+  for (let i = 0; i < 15; i++) {
+    const body = JSON.parse(JSON.stringify(cronTabs()).replaceAll('stable.', `group${i}.`)) as object;
+    await admin.request('POST', definitionsPath, { body });
+  }
+  await admin.request('DELETE', definitionsPath);
+  await eventually('all are gone', async () =>
+    (await admin.request('GET', definitionsPath)).text.includes('"items":[]'),
+  );
+  t.strictSame(warnings.args().map(String), []);
+});
+
 async function withDefinition(t: Test) {
   const server = await startTestServer({ etcdClient: new MemoryEtcd().client() });
   t.teardown(() => server.stop());

@@ -2,6 +2,7 @@
  * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
  * deleted, this controller first deletes its custom objects.
  */
+import { setMaxListeners } from 'node:events';
 import pLimit from 'p-limit';
 import { conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
@@ -61,6 +62,7 @@ export class DefinitionController {
 
   constructor(options: DefinitionControllerOptions) {
     this.#options = options;
+    setMaxListeners(0, this.#abort.signal); // each clean-up listens
   }
 
   start(): void {
