@@ -97,6 +97,7 @@ export class Aggregator {
   /** Returns the extension API server that handles a request; undefined for paths that this server serves itself. */
   remoteFor({ info }: RequestContext): RemoteService | undefined {
     if (this.#remotes.isEmpty) return undefined;
+    if (info.isResourceRequest) return this.#find(info.group, info.version);
     const [root, group = '', version = '', inner = '', last = ''] = info.path.split('/').filter((part) => part !== '');
     if (root === 'apis') return version === '' ? undefined : this.#find(group, version);
     const isDocument = root === 'openapi' && group === 'v3' && version === 'apis';

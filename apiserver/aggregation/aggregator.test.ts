@@ -1,0 +1,71 @@
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { promisify } from 'node:util';
+import t, { type Test } from 'tap';
+import type { APIService } from '../../api/types/apiregistration-v1.ts';
+import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { TestCa } from '../../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { Egress } from '../egress/egress.ts';
+import type { InternalObjectStore } from '../objects/internal-object-store.ts';
+import type { RequestContext } from '../request/request-context.ts';
+import { parseRequestInfo } from '../request/request-info.ts';
+import { EtcdError } from '../storage/etcd-client.ts';
+import { Aggregator } from './aggregator.ts';
+
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
+
+/** Starts an aggregator with one extension API server. For the group `stuck.example.com`, store calls fail. */
+async function start(t: Test, ...groups: string[]) {
+  const server = createServer(await (await TestCa.make()).issue('CN=a'), (_, response) => void response.end('{}'));
+  server.keepAliveTimeout = 600_000;
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const objects = groups.map((group) => ({
+    metadata: { name: `v1.${group}` },
+    spec: { group, version: 'v1', insecureSkipTLSVerify: true, service: { namespace: 'a', name: 'a', port } },
+  })) as APIService[];
+  const services = { changes: 0, all: () => objects };
+  const store: Partial<InternalObjectStore> = {
+    list: async () => (groups.includes('stuck.example.com') ? Promise.reject(new Error('not filled yet')) : []),
+    get: async () => ({ spec: { type: 'ExternalName', externalName: '127.0.0.1' } }),
+    changeStatus: async (_group, _resource, _namespace, name) => {
+      if (name === 'v1.stuck.example.com') throw new EtcdError('no-space', 'database space exceeded');
+    },
+  };
+  const aggregator = new Aggregator({
+    services,
+    endpointChanges: () => 0,
+    store: store as InternalObjectStore,
+    egress: new Egress(),
+    remove: async () => {},
+    identity: undefined,
+    forwardsRedirects: false,
+    local: () => [],
+    isLocalKnown: async () => true,
+    clock: systemClock,
+    log: silentLog,
+  });
+  aggregator.start();
+  t.teardown(() => aggregator.stop().finally(() => server.close().closeAllConnections()));
+  return {
+    aggregator,
+    discovered: (): string[] => aggregator.discovered([]).map(({ group }) => group),
+    connections: promisify(server.getConnections.bind(server)),
+    deleteAll: (): void => {
+      objects.length = 0;
+      services.changes++;
+    },
+  };
+}
+
+void t.test('a request goes to the API that its decoded path names', async (t) => {
+  const { aggregator } = await start(t, 'a.example.com');
+  const remoteOf = (path: string): string | undefined =>
+    aggregator.remoteFor({ info: parseRequestInfo('GET', path, new URLSearchParams()) } as RequestContext)?.name;
+  for (const path of ['/apis/a.example.com/v1', '/apis/a%2Eexample.com/v1/things', '/apis/a.example.com%2Fv1/things'])
+    t.equal(remoteOf(path), 'v1.a.example.com', path);
+  t.equal(remoteOf('/apis//a.example.com/v1/things'), undefined, 'this path is authorized for the core group');
+});
