@@ -69,3 +69,9 @@ void t.test('a request goes to the API that its decoded path names', async (t) =
     t.equal(remoteOf(path), 'v1.a.example.com', path);
   t.equal(remoteOf('/apis//a.example.com/v1/things'), undefined, 'this path is authorized for the core group');
 });
+
+void t.test('a failure to maintain some APIServices does not hide the others', async (t) => {
+  const { discovered } = await start(t, 'stuck.example.com', 'a.example.com');
+  await eventually('an API is discovered', () => discovered().length > 0);
+  t.strictSame(discovered(), ['a.example.com']);
+});

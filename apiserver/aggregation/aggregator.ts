@@ -136,20 +136,21 @@ export class Aggregator {
     const { clock, log, local, services, endpointChanges } = this.#options;
     const { signal } = this.#ended;
     const changes = (): string => `${services.changes}/${endpointChanges()}`;
+    const report = (error: unknown): void => log.debug({ err: error }, 'could not check the API services');
     let seen = '';
     let checkedMs = -Infinity;
     const isOld = (): boolean => clock.monotonicMs() - checkedMs >= recheckMs;
     while (!signal.aborted) {
       const now = changes();
+      await this.keepLocal().catch(report);
       try {
-        await this.keepLocal();
         if (now !== seen || isOld()) {
           await this.#checkAll();
           seen = now;
           checkedMs = clock.monotonicMs();
         }
       } catch (error) {
-        log.debug({ err: error }, 'could not check the API services');
+        report(error);
       }
       await nextRound(pollMs, clock, signal, () => changes() !== seen || local() !== this.#localKnown || isOld());
     }
@@ -185,12 +186,19 @@ export class Aggregator {
     this.#changesKnown = changes;
   }
 
+  /** Updates conditions and discovery. If a condition cannot be written, it finishes the others before it throws. */
   async #checkAll(): Promise<void> {
     const remotes = this.#remotes.all();
+    const failures: unknown[] = [];
     const found = await Promise.all(
       remotes.map(async (remote) => {
         const { condition, resources = [] } = await this.#check(remote);
-        await this.#writeCondition(remote, condition);
+        try {
+          await this.#writeCondition(remote, condition);
+        } catch (error) {
+          failures.push(error);
+          if (!remote.available) return []; // the proxy still refuses requests for these resources
+        }
         return resources;
       }),
     );
@@ -198,6 +206,7 @@ export class Aggregator {
     const available = remotes.filter((_, i) => found[i]?.length);
     const urls = await Promise.all(available.map((remote) => this.#documentUrl(remote)));
     this.#documents = new Map(available.map(({ name }, i) => [name, urls[i]]));
+    if (failures.length > 0) throw failures[0];
   }
 
   /** Reads the server's OpenAPI index. After a failure, the last known URL stays. */
