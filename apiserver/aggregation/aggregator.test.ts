@@ -75,3 +75,12 @@ void t.test('a failure to maintain some APIServices does not hide the others', a
   await eventually('an API is discovered', () => discovered().length > 0);
   t.strictSame(discovered(), ['a.example.com']);
 });
+
+void t.test('deleted APIServices leave no connections behind', async (t) => {
+  const { discovered, connections, deleteAll } = await start(t, 'a.example.com', 'b.example.com');
+  await eventually('both APIs are discovered', () => discovered().length === 2);
+  t.not(await connections(), 0);
+  deleteAll();
+  await eventually('all connections are closed', async () => (await connections()) === 0);
+  t.strictSame(discovered(), []);
+});

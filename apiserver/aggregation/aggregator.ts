@@ -189,6 +189,7 @@ export class Aggregator {
   /** Updates conditions and discovery. If a condition cannot be written, it finishes the others before it throws. */
   async #checkAll(): Promise<void> {
     const remotes = this.#remotes.all();
+    this.#connections.retain(remotes);
     const failures: unknown[] = [];
     const found = await Promise.all(
       remotes.map(async (remote) => {

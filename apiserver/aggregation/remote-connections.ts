@@ -87,6 +87,15 @@ export class RemoteConnections {
     });
   }
 
+  /** Closes the connections of all other APIServices, once their requests have ended. */
+  retain(services: readonly RemoteService[]): void {
+    for (const [name, { agent }] of this.#agents) {
+      if (services.some((service) => service.name === name)) continue;
+      void agent.close();
+      this.#agents.delete(name);
+    }
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#agents.values()].map(({ agent }) => agent.destroy()));
   }
