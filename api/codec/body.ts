@@ -60,7 +60,7 @@ interface ReadText {
   strictErrors: string[];
 }
 
-const readJson = (text: string): ReadText => ({ ...scanJson(text), strictErrors: [] });
+const readJson = (text: string): ReadText => ({ strictErrors: [], ...scanJson(text) });
 
 const yamlErrorsHead = 'yaml: unmarshal errors:\n  ';
 
@@ -88,7 +88,7 @@ export function readBody(bytes: Uint8Array, mediaType: string, expected: GroupVe
     );
   try {
     const input = mediaType === 'application/yaml' ? readYaml(text) : readJson(text);
-    return { ...input, gvk: kindOf(input.value, expected), unrecognized };
+    return { gvk: kindOf(input.value, expected), unrecognized, ...input };
   } catch (error) {
     if (!isInputError(error)) throw error;
     throw unrecognized(
@@ -196,7 +196,8 @@ function completedKind(apiVersion: string, ownKind: string, expected: GroupVersi
   const kind = ownKind === '' ? expected.kind : ownKind;
   // Kubernetes still accepts evictions in this version, which has the same fields as v1
   const isOldEviction = apiVersion === 'policy/v1beta1' && kind === 'Eviction' && expected.kind === kind;
-  return { ...(apiVersion === '' || isOldEviction ? expected : parseGroupVersion(apiVersion)), kind };
+  const { group, version } = apiVersion === '' || isOldEviction ? expected : parseGroupVersion(apiVersion);
+  return { group, version, kind };
 }
 
 /** Throws if the body's kind or version is not the expected one, with a separate message for a wrong version. */

@@ -249,6 +249,6 @@ export const gvkOfObject = ({
   apiVersion?: string;
   kind?: string;
 }): GroupVersionKind => ({
-  ...parseGroupVersion(apiVersion),
   kind,
+  ...parseGroupVersion(apiVersion),
 });

@@ -44,13 +44,13 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
     const form = { mediaType, pretty: pretty === 'true' || pretty === '1', slim };
     // Custom resources have no protobuf encoding, except when only their metadata is requested.
     if (as === undefined && mediaType.endsWith('protobuf') && entry?.custom !== undefined) continue;
-    if (as === undefined) return { ...form, as: 'object' };
+    if (as === undefined) return { as: 'object', ...form };
     const transform = transforms[as];
     const known = g === 'meta.k8s.io' && (v === 'v1' || v === 'v1beta1');
     // Skip unknown transforms, and Tables that we cannot send: a Table has no protobuf form.
     if (transform === undefined || !known) continue;
     if (transform === 'table' && (!hasTables || mediaType.endsWith('protobuf'))) continue;
-    return { ...form, as: transform };
+    return { as: transform, ...form };
   }
   return undefined;
 }

@@ -20,17 +20,17 @@ const listsMax = 4_096;
 
 type WithMetadata = Pick<KubeObject, 'metadata'>;
 
-/** The lists that were read from a cache since its last change. */
+/** The lists that were read since the resource's cache last changed. */
 interface KnownLists {
   readonly changes: number;
-  readonly byPlace: Map<string, readonly KubeObject[]>;
+  readonly byNamespace: Map<string, readonly KubeObject[]>;
 }
 
 /** Reads and writes objects for the server itself, without authentication and admission. */
 export class InternalObjectStore implements ObjectStore {
   readonly #services: () => ObjectServices;
   readonly #catalog: ResourceCatalog;
-  readonly #lists = new WeakMap<WatchCache, KnownLists>();
+  readonly #lists = new WeakMap<ResourceEntry, KnownLists>();
 
   constructor(services: () => ObjectServices, catalog: ResourceCatalog) {
     this.#catalog = catalog;
@@ -55,17 +55,16 @@ export class InternalObjectStore implements ObjectStore {
     if (entry === undefined) return [];
     const { prefix, cache } = this.#filledCache(entry);
     const { changes } = cache;
-    const listed = namespace === '' ? prefix : `${prefix}${namespace}/`;
-    const key = `${group}/${entry.info.version}${listed}`;
-    let known = this.#lists.get(cache);
-    if (known?.changes !== changes || known.byPlace.size > listsMax) {
-      known = { changes, byPlace: new Map() };
-      this.#lists.set(cache, known);
+    let known = this.#lists.get(entry);
+    if (known?.changes !== changes || known.byNamespace.size > listsMax) {
+      known = { changes, byNamespace: new Map() };
+      this.#lists.set(entry, known);
     }
-    let objects = known.byPlace.get(key);
+    let objects = known.byNamespace.get(namespace);
     if (objects === undefined) {
+      const listed = namespace === '' ? prefix : `${prefix}${namespace}/`;
       objects = [...cache.range(listed)].map((stored) => inRequestedVersion(entry, stored).object);
-      known.byPlace.set(key, objects);
+      known.byNamespace.set(namespace, objects);
     }
     return objects;
   }

@@ -1,3 +1,4 @@
+import { withFields } from '../../base/with-fields.ts';
 import { randomUUID } from 'node:crypto';
 import { rfc3339 } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
@@ -46,7 +47,7 @@ export function settleNamespace(entry: ResourceEntry, object: KubeObject, namesp
   if (metadata.namespace && metadata.namespace !== namespace) {
     throw newBadRequest('the namespace of the provided object does not match the namespace sent on the request');
   }
-  object.metadata = { ...metadata, namespace };
+  object.metadata = withFields(metadata, { namespace });
 }
 
 const valueAt = (object: KubeObject, path: string): unknown =>
@@ -59,7 +60,7 @@ const hasGeneration = ({ generationOf, generationFeature }: ResourceEntry, featu
 export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: WriteContext): void {
   const metadata = object.metadata ?? {};
   const { deletionTimestamp: _, deletionGracePeriodSeconds: __, selfLink: ___, ...kept } = metadata;
-  object.metadata = { ...kept, uid: randomUUID(), creationTimestamp: rfc3339(asked.nowMs) };
+  object.metadata = withFields(kept, { uid: randomUUID(), creationTimestamp: rfc3339(asked.nowMs) });
   delete object.metadata.resourceVersion;
   if (!hasGeneration(entry, asked.features) || entry.firstGeneration === 0) delete object.metadata.generation;
   else object.metadata.generation = 1;
@@ -232,7 +233,7 @@ export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeO
   entry.custom?.kind.prune(whole); // admission may have added unknown fields
   const normal: KubeObject = entry.custom?.kind.normalized(whole) ?? builtInForm(entry, whole, old);
   const { kind, apiVersion, metadata, ...rest } = normal;
-  return { kind, apiVersion, metadata: managedFields ? { ...metadata, managedFields } : metadata, ...rest };
+  return { kind, apiVersion, metadata: managedFields ? withFields(metadata, { managedFields }) : metadata, ...rest };
 }
 
 function builtInForm(entry: ResourceEntry, object: KubeObject, old: KubeObject = {}): KubeObject {

@@ -1,8 +1,9 @@
 import type { GuardedWrite, Operation, RangeGuard } from './etcd-client.ts';
 import { txnRequest, utf8 } from './etcd-messages.ts';
 
-const modIsEqual = { result: 0, target: 2 };
-const modIsLess = { result: 2, target: 2 };
+const isEqual = 0;
+const isLess = 2;
+const targetMod = 2;
 /** etcd's default of --max-txn-ops */
 const operationsMax = 128;
 /**
@@ -30,7 +31,8 @@ function nested(operations: object[], widthMax: number): object[] {
 }
 
 const wireRangeGuard = ({ key, rangeEnd, revision }: RangeGuard): object => ({
-  ...modIsLess,
+  result: isLess,
+  target: targetMod,
   key: utf8.encode(key),
   rangeEnd: utf8.encode(rangeEnd),
   modRevision: revision + 1,
@@ -39,7 +41,8 @@ const wireRangeGuard = ({ key, rangeEnd, revision }: RangeGuard): object => ({
 /** Returns the TxnRequest for a write. */
 export function encodeWrite({ guards, rangeGuard, operations, keysOnly }: GuardedWrite): Uint8Array {
   const compare: object[] = guards.map(({ key, modRevision }) => ({
-    ...modIsEqual,
+    result: isEqual,
+    target: targetMod,
     key: utf8.encode(key),
     modRevision,
   }));

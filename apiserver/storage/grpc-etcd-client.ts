@@ -161,7 +161,7 @@ export class GrpcEtcdClient implements EtcdClient {
     const [first] = request.operations;
     const put = first !== undefined && 'put' in first ? first.put : undefined;
     this.#checkRevision(put?.key ?? request.guards[0]?.key ?? '/', revision, known, 'unknown-outcome');
-    if (answer.succeeded && put !== undefined) this.#history?.saw(revision, { ...put, modRevision: revision });
+    if (answer.succeeded && put !== undefined) this.#history?.saw(revision, { modRevision: revision, ...put });
     return { succeeded: answer.succeeded, revision, current };
   }
 

@@ -136,16 +136,15 @@ export class ResourceStore {
 
   /** Writes the object. If the store refuses it as too large, tries smaller encodings (see `storedForms`). */
   async #put(
-    place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
+    { key, expected, lease }: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,
     { guards, rangeGuard, operations, keepsManagers = false }: WriteDetails,
   ): Promise<Refused | { done: true; object: CachedObject }> {
-    const { key, lease } = place;
     const converted = this.#codec === undefined ? object : await this.#codec.toStored(object);
     let tooLarge: unknown;
     for (const { value, isStripped } of storedForms(converted, keepsManagers)) {
       try {
-        const result = await this.#commit({ ...place, value, guards, rangeGuard, operations });
+        const result = await this.#commit({ key, expected, lease, value, guards, rangeGuard, operations });
         if (!result.done) return result;
         const written = isStripped ? withoutManagedFields(object) : object;
         return { done: true, object: await this.#written(key, written, value, result.revision, lease) };

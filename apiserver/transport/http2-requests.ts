@@ -54,7 +54,7 @@ function readHead(streamId: number, fields: HeaderFields): ApiHead {
   }
   const authority = fieldOf(fields, ':authority');
   if (authority !== undefined) headers['host'] ??= authority;
-  return { ...head, headers, parsed: parseHead(head.method, head.path, headers) };
+  return { headers, parsed: parseHead(head.method, head.path, headers), ...head };
 }
 
 /** The requests of one HTTP/2 connection. */

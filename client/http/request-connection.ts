@@ -155,7 +155,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     exchange.stopListening = () => signal.removeEventListener('abort', abort);
     this.#writer.request(exchange, fields, content);
     return new Promise((resolve, reject) => {
-      exchange.waiting = { answer: (head) => resolve({ ...head, body: exchange.body }), fail: reject };
+      exchange.waiting = { answer: (head) => resolve({ body: exchange.body, ...head }), fail: reject };
     });
   }
 

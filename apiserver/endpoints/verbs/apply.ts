@@ -17,7 +17,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
   const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'PatchOptions');
-  const write = { ...writeOf(request, options.dryRun), keepsManagers: true };
+  const write = { keepsManagers: true, ...writeOf(request, options.dryRun) };
   const applier = (): Applier => applierOf(ctx, options, services.clock);
   const large = isLarge(write);
   const { object, created } = await applyObject(write, {
