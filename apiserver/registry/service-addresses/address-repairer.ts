@@ -29,6 +29,7 @@ export interface AddressRepairerOptions {
 }
 
 const objectsOf = (cache: WatchCache) => [...cache.range(cache.prefix)].map(({ object }) => object);
+const guardOf = (cache: WatchCache, key: string): Guard => ({ key, modRevision: cache.get(key)?.modRevision ?? 0 });
 
 /** False if the cache may lack a Service. Its reservations then look unused, but must stay. */
 const hasAll = (services: WatchCache): boolean => services.ready && services.unreadable(services.prefix) === undefined;
@@ -60,22 +61,18 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
   let unsubscribe: (() => void) | undefined;
   let cancelCheck: (() => void) | undefined;
 
-  const repair = async ({ ip, service: owner }: AddressRepair): Promise<void> => {
-    const guardOf = (cache: WatchCache, name: string): Guard => {
-      const key = `${cache.prefix}${name}`;
-      return { key, modRevision: cache.get(key)?.modRevision ?? 0 };
+  /** Returns a function that makes the repair, unless the store differs from what the caches show now. */
+  const prepare = ({ ip, service: owner }: AddressRepair): (() => Promise<void>) => {
+    const key = `${addresses.prefix}${ip}`;
+    const parent = (addresses.get(key)?.object as IPAddress | undefined)?.spec?.parentRef;
+    const { namespace, name } = owner?.metadata ?? parent ?? {};
+    const guards = [guardOf(addresses, key), guardOf(services, `${services.prefix}${namespace}/${name}`)];
+    const operation = owner ? { put: { key, value: encodeForStore(addressOf(ip, owner)) } } : { delete: { key } };
+    return async () => {
+      if (!(await client.write({ guards, operations: [operation] })).succeeded) return;
+      if (owner) log.warn({ ip, service: `${namespace}/${name}` }, 'reserved the address of a Service again');
+      else log.warn({ ip }, 'released an address that no Service has');
     };
-    const reservation = guardOf(addresses, ip);
-    const { namespace, name } = owner?.metadata ?? {};
-    const { key } = reservation;
-    // The guards make this write fail if a cache is behind the store.
-    const { succeeded } = await client.write({
-      guards: owner ? [reservation, guardOf(services, `${namespace}/${name}`)] : [reservation],
-      operations: [owner ? { put: { key, value: encodeForStore(addressOf(ip, owner)) } } : { delete: { key } }],
-    });
-    if (!succeeded) return;
-    if (owner) log.warn({ ip, service: `${namespace}/${name}` }, 'reserved the address of a Service again');
-    else log.warn({ ip }, 'released an address that no Service has');
   };
 
   const check = async (): Promise<void> => {
@@ -90,7 +87,7 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
     });
     const all = [objectsOf(services) as Service[], objectsOf(addresses) as IPAddress[]] as const;
     const repairs = planRepairs(...all, clock.nowMs()).filter((each) => each.service !== undefined || hasAll(services));
-    for (const each of repairs) await repair(each);
+    for (const repair of repairs.map(prepare)) await repair();
     await releaseNodePorts(options);
   };
   const run = (): void => {
