@@ -86,6 +86,7 @@ export function createServices(foundation: ServiceDependencies): EndpointService
         prefix: storages.prefix,
         services: storages.of(service).store.cache,
         addresses: storages.of(ipAddress).store.cache,
+        catchUp: () => Promise.all([service, ipAddress].map((entry) => storages.of(entry).reader.catchUp())),
       }),
     },
   };

@@ -1,6 +1,6 @@
 import { familyOf, type IpFamily } from '../../../base/net/ip-block.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
-import { newInternalError, newInvalid } from '../../../api/meta/status.ts';
+import { newInternalError, newInvalid, StatusError } from '../../../api/meta/status.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { clusterIpOutOfRange, clusterIpTaken } from '../../../api/kinds/core/service-allocation-errors.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
@@ -21,6 +21,8 @@ export interface ServiceAddressesOptions extends NodePortsOptions {
   readonly ranges: ServiceRanges;
   /** the watch cache of IPAddresses, some of which may belong to no Service */
   readonly addresses: WatchCache;
+  /** resolves when both caches have all acknowledged writes */
+  catchUp(): Promise<unknown>;
 }
 
 const ipsOnlyIn = (service: Service | undefined, other: Service | undefined): string[] =>
@@ -48,7 +50,12 @@ export class ServiceAddresses implements Allocator {
     const service = object as unknown as Service;
     const before = old as unknown as Service | undefined;
     settleIpFamilies(service, before, this.#options.ranges.families);
-    await this.#settleClusterIps(service, before);
+    await this.#settleClusterIps(service, before).catch(async (error: unknown) => {
+      if (!(error instanceof StatusError)) throw error;
+      // the caches may still show a Service that has just released its IP
+      await this.#options.catchUp();
+      await this.#settleClusterIps(service, before);
+    });
     const { guards = [], operations = [], ...rest } = await this.#nodePorts.reserve(service, before);
     const added = ipsOnlyIn(service, before);
     return {
@@ -72,8 +79,19 @@ export class ServiceAddresses implements Allocator {
     return `${this.#options.prefix}ipaddresses/${canonical(ip)}`;
   }
 
-  async #isTaken(key: string): Promise<boolean> {
-    return (await this.#options.client.range({ key, keysOnly: true })).kvs.length > 0;
+  /** Returns the IPs of the cached Services. An IP lacks its key for a moment after a user deletes the IPAddress. */
+  #usedIps(): Set<string> {
+    const { services } = this.#options;
+    const used = new Set<string>();
+    for (const { object } of services.range(services.prefix)) {
+      for (const ip of clusterIpsOf(object)) used.add(ip);
+    }
+    return used;
+  }
+
+  async #isTaken(ip: string): Promise<boolean> {
+    const { kvs } = await this.#options.client.range({ key: this.#ipKey(ip), keysOnly: true });
+    return kvs.length > 0 || this.#usedIps().has(ip);
   }
 
   async #settleClusterIps(service: Service, before: Service | undefined): Promise<void> {
@@ -98,7 +116,7 @@ export class ServiceAddresses implements Allocator {
         const range = ranges.of(familyOf(ip)) ?? ranges.primary;
         throw refuse(clusterIpOutOfRange(wanted, ip, range.cidr));
       }
-      if (await this.#isTaken(this.#ipKey(ip))) throw refuse(clusterIpTaken(wanted, ip));
+      if (await this.#isTaken(ip)) throw refuse(clusterIpTaken(wanted, ip));
     }
     const missing = (spec.ipFamilies ?? []).slice(wanted.length);
     const ips = [...wanted, ...missing.map((family) => this.#freeIp((ranges.of(family) ?? ranges.primary).family))];
@@ -108,11 +126,7 @@ export class ServiceAddresses implements Allocator {
 
   /** Returns an address that is free according to the caches. The transaction checks that it really is free. */
   #freeIp(family: IpFamily): string {
-    const { services } = this.#options;
-    const used = new Set<string>();
-    for (const { object } of services.range(services.prefix)) {
-      for (const ip of clusterIpsOf(object)) used.add(ip);
-    }
+    const used = this.#usedIps();
     for (const range of this.#options.ranges.allOf(family)) {
       const ip = this.#freeIn(range, used);
       if (ip !== undefined) return ip;
