@@ -188,7 +188,7 @@ class Run {
       if (error.message.includes('serviceIP: range is full')) refused(ips);
       else if (error.message.includes('nodePort: range is full')) refused(nodePorts, portCount);
       else if (error.message.includes('IP is already allocated')) refused([spec.clusterIP]);
-      else if (error.code >= 500) throw error;
+      else if (error.code >= 500 || error.reason === 'Conflict') throw error;
     }
   }
 
