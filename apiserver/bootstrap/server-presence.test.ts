@@ -107,3 +107,24 @@ void t.test('a server that stops during its first announcement withdraws it', as
   await Promise.all([presence.start(), presence.stop()]);
   t.equal((await client.range({ key: recordOf(self.host, self.port).key })).count, 0);
 });
+
+void t.test('a server starts even if another Service has the IP of the Service kubernetes', async (t) => {
+  const etcdClient = new MemoryEtcd().client();
+  const services = '/api/v1/namespaces/default/services';
+  const holder = {
+    kind: 'Service',
+    apiVersion: 'v1',
+    metadata: { name: 'holder', namespace: 'default' },
+    spec: { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.1'] },
+  };
+  const put = { key: '/registry/services/specs/default/holder', value: Buffer.from(JSON.stringify(holder)) };
+  await etcdClient.write({ guards: [], operations: [{ put }] });
+  const server = await startTestServer({ etcdClient, advertiseAddress: '10.95.0.1', waitReady: false });
+  t.teardown(() => server.stop());
+  await eventually('the server is ready', async () => (await server.admin.request('GET', '/readyz')).status === 200);
+  t.equal(await subsetsOf(server), `10.95.0.1:${server.server.port}`);
+  const status = async () => (await server.admin.request('GET', `${services}/kubernetes`)).status;
+  t.equal(await status(), 404);
+  await server.admin.request('DELETE', `${services}/holder`);
+  await eventually('the Service kubernetes is back', async () => (await status()) === 200);
+});

@@ -83,12 +83,26 @@ export class ServerPresence {
 
   async #round(): Promise<void> {
     await this.#renew();
-    const { objects, clusterIp, self, id } = this.#options;
+    const { objects, id } = this.#options;
     const { namespace, name } = kubernetesServiceKey;
     const service = (await objects.get('', 'services', namespace, name)) as Service | undefined;
-    if (service === undefined) await objects.ensure('', 'services', kubernetesService(clusterIp, self.port));
+    if (service === undefined) await this.#createService();
     else if (id !== undefined) await this.#correctPort(service);
     await this.#publish();
+  }
+
+  /** Only warns if the Service's IP is taken, because users need a ready server to free it. */
+  async #createService(): Promise<void> {
+    const { objects, clusterIp, self, log } = this.#options;
+    const { namespace, name } = kubernetesServiceKey;
+    try {
+      await objects.ensure('', 'services', kubernetesService(clusterIp, self.port));
+    } catch (error) {
+      if (!(error instanceof StatusError && error.reason === 'Invalid')) throw error;
+      // the IP is also taken if another server has just created the Service
+      if ((await objects.get('', 'services', namespace, name)) !== undefined) return;
+      log.warn({ error: error.message }, 'could not create the Service kubernetes; trying again');
+    }
   }
 
   /**
