@@ -28,7 +28,7 @@ export class KubeletConnections {
   readonly #settings: KubeletClientSettings;
   readonly #store: ObjectStore;
   readonly #egress: Egress;
-  readonly #agents = new Map<boolean, { readonly cert: string | undefined; readonly agent: HttpAgent }>();
+  readonly #agents = new Map<boolean, { readonly certificates: string; readonly agent: HttpAgent }>();
   #others: HttpAgent | undefined;
 
   constructor(settings: KubeletClientSettings, store: ObjectStore, egress: Egress) {
@@ -59,11 +59,12 @@ export class KubeletConnections {
   #agent(unchecked: boolean): HttpAgent {
     const tls = this.tls(unchecked);
     const known = this.#agents.get(unchecked);
-    if (known !== undefined && known.cert === tls.cert) return known.agent;
-    void known?.agent.close(); // the previous agent still uses the old client certificate
+    const certificates = `${tls.cert}/${tls.ca}`;
+    if (known?.certificates === certificates) return known.agent;
+    void known?.agent.close(); // the previous agent still uses the old client certificate or CA
     const timeout = this.#settings.timeoutMs ?? timeoutMsDefault;
     const agent = new HttpAgent({ connections: connectionsMax, connect: { timeout, ...tls } }, this.#egress, 'cluster');
-    this.#agents.set(unchecked, { cert: tls.cert, agent });
+    this.#agents.set(unchecked, { certificates, agent });
     return agent;
   }
 
