@@ -302,6 +302,16 @@ void t.test('seeding adds missing rules to stored default roles, and keeps rules
   );
 });
 
+void t.test('seeding adds no subjects to a default binding that now names another role', async (t) => {
+  const store = await seededStore();
+  const name = 'system:discovery';
+  const roleRef = { apiGroup: rbac, kind: 'ClusterRole', name: 'cluster-admin' };
+  const recreated = { metadata: { name }, roleRef, subjects: [{ apiGroup: rbac, kind: 'User', name: 'jane' }] };
+  await store.update(rbac, 'clusterrolebindings', structuredClone(recreated));
+  for (const hook of authOf(store).hooks) await hook.run(store, new AbortController().signal);
+  t.strictSame(await store.get(rbac, 'clusterrolebindings', '', name), recreated);
+});
+
 void t.test('impersonation needs permission, and changes the user', async (t) => {
   const auth = authOf(await seededStore());
   const impersonate = auth.stages[1];

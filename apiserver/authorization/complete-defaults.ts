@@ -4,6 +4,7 @@
  */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { deepEqual } from '../../api/meta/deep-equal.ts';
 import { missingRights } from './rule-cover.ts';
 
 /** the server adds missing rules and subjects to an object unless this annotation is `false` */
@@ -22,6 +23,8 @@ export function completedDefault(stored: KubeObject, wanted: KubeObject): KubeOb
   const rules = (stored['rules'] ?? []) as PolicyRule[];
   const newRules = ((wanted['rules'] ?? []) as PolicyRule[]).filter((rule) => missingRights(rules, [rule]).length > 0);
   if (newRules.length > 0) return { ...stored, rules: [...rules, ...newRules] };
+  // the default subjects must not get a role that a user has chosen
+  if (!deepEqual(stored['roleRef'], wanted['roleRef'])) return undefined;
   const subjects = (stored['subjects'] ?? []) as Subject[];
   const known = new Set(subjects.map(subjectKey));
   const newSubjects = ((wanted['subjects'] ?? []) as Subject[]).filter((subject) => !known.has(subjectKey(subject)));
