@@ -10,6 +10,6 @@ export interface PostStartHook {
   /** more check names that report this hook's status, because clients ask for kube-apiserver's checks by name */
   readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
-  /** True if a client has deleted one of the hook's objects. The hook then runs again. Reads only caches. */
+  /** True if one of the hook's objects is deleted or outdated. The hook then runs again. Reads only caches. */
   isUndone?(store: ObjectStore): boolean;
 }
