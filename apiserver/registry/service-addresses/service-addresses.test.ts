@@ -19,7 +19,7 @@ async function start(t: Test, reservations: Readonly<Record<string, string>>) {
     admin.request('POST', services, { body: { metadata: { name }, spec } });
   const alias = (await create('alias', { type: 'ExternalName', externalName: 'example.org' })).json;
   const giveAliasAnIp = () => admin.request('PUT', `${services}/alias`, { body: { ...alias, spec: { ports } } });
-  return { create, giveAliasAnIp };
+  return { admin, create, giveAliasAnIp };
 }
 
 void t.test('an IPAddress that belongs to no Service counts as taken', async (t) => {
@@ -42,4 +42,12 @@ void t.test('creates and updates give up if every address that looks free is tak
   const { create, giveAliasAnIp } = await start(t, unreadable);
   t.equal((await create('a', { ports })).status, 409);
   t.equal((await giveAliasAnIp()).status, 409);
+});
+
+void t.test('the IP of a Service stays taken after its IPAddress is deleted', async (t) => {
+  const { admin, create } = await start(t, {});
+  const spec = { ports, clusterIP: '10.96.0.2' };
+  await create('a', spec);
+  t.equal((await admin.request('DELETE', '/apis/networking.k8s.io/v1/ipaddresses/10.96.0.2')).status, 200);
+  t.match((await create('b', spec)).text, /already allocated/);
 });
