@@ -45,7 +45,11 @@ export class FlakyLink {
   async #call<T>(send: () => Promise<T>): Promise<T> {
     if (++this.#calls > callsMax) throw new Error('a request does not end');
     await this.delay(2);
-    return send().finally(() => this.delay(2));
+    try {
+      return await send();
+    } finally {
+      await this.delay(2);
+    }
   }
 
   #lagging(observer: WatchObserver): WatchObserver {

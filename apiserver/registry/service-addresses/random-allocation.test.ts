@@ -33,7 +33,7 @@ const onlySeed = process.env['KUORUM_SEED'];
 const seedCount = Number(process.env['KUORUM_SEEDS'] ?? 15);
 const seeds = onlySeed ? [Number(onlySeed)] : Array.from({ length: seedCount }, (_, i) => i + 1);
 
-const names = [...'abcdefghij'];
+const names = Array.from({ length: 10 }, (_, i) => `s${i}`);
 const ips = [1, 2, 3, 4, 5, 6].map((last) => `10.96.0.${last}`);
 const nodePorts = [30_000, 30_001, 30_002, 30_003];
 const servicePrefix = '/registry/services/specs/default/';
