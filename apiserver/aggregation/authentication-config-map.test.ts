@@ -11,7 +11,7 @@ const edit = (store: FakeStore, fields: object) =>
 
 /** Runs the hook as a starting server does. `recheck` is the periodic check; it returns whether the hook ran again. */
 async function start(store: FakeStore, id: string) {
-  const files = { cert: '', key: '', clientCa: pem(id), requestHeaderCa: pem('proxy') };
+  const files = { clientCa: pem(id), requestHeaderCa: pem('proxy') };
   const hook = authenticationConfigMapHook({
     clientCa: files.clientCa,
     tls: { latest: () => files },

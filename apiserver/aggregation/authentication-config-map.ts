@@ -1,12 +1,15 @@
 import type { AuthSettings } from '../authorization/auth-settings.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { ServingTls } from '../transport/serving-tls.ts';
 
 const namespace = 'kube-system';
 const name = 'extension-apiserver-authentication';
 
-type Settings = Pick<AuthSettings, 'clientCa' | 'requestHeader'> & { readonly tls?: Pick<ServingTls, 'latest'> };
+interface Settings extends Pick<AuthSettings, 'clientCa' | 'requestHeader'> {
+  /** `latest` returns the reloaded CAs */
+  readonly tls?: { readonly latest?: () => { clientCa?: string; requestHeaderCa?: string } | undefined };
+}
+
 type Data = Record<string, string>;
 
 function dataOf({ clientCa, requestHeader, tls }: Settings): Data {
