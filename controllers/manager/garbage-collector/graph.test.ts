@@ -63,7 +63,7 @@ void t.test(
     if (!node) throw new Error('no node');
     test.equal(g.blockingDependentsOf(node).length, 2);
     test.strictSame(examined(g.remove('p')), ['r']);
-    test.strictSame(examined(put(meta('q', [owner('r', false)]))), ['r']);
+    test.strictSame(examined(put(meta('q', [owner('r', false)]))), ['q', 'r']);
     test.equal(g.blockingDependentsOf(node).length, 0);
     test.end();
   },
@@ -158,5 +158,15 @@ void t.test('the graph: a cluster-scoped owner can own objects in any namespace'
   put(meta('boss', [], { namespace: '' }));
   for (const namespace of ['n', 'm', ''])
     test.strictSame(examined(put(meta(`in ${namespace}`, [owner('boss')], { namespace }))), []);
+  test.end();
+});
+
+void t.test('the graph: a dependent of a deleted owner is examined after each change', (test) => {
+  const { g, put } = graph();
+  put(meta('d'));
+  put(meta('r', [owner('d')]));
+  g.remove('d');
+  // a relist shows the same owner, although the object had another one while the collector examined it
+  test.strictSame(examined(put(meta('r', [owner('d')]))), ['r']);
   test.end();
 });

@@ -182,7 +182,8 @@ export class OwnerGraph {
       owner.dependents.add(node.uid);
       // The owner is virtual, so check whether it exists.
       if (!owner.ref && isNew) effects.examine.add(uid);
-      if (isNew && owner.isDeletingDependents) effects.examine.add(node.uid);
+      // Check an old reference too: the last check may have missed it, if a relist hides that it was briefly removed.
+      if (owner.isDeletingDependents || (!owner.ref && !isNew)) effects.examine.add(node.uid);
       if (isNew || !isSameIdentity(was, reference)) this.#checkReference(owner, node, effects);
     }
   }
