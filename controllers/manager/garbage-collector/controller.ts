@@ -35,15 +35,22 @@ const discoveryPauseMs = 1_000;
 
 type Action = () => Promise<Requeue>;
 
+/** Like `ifFound`, but rejects if the server does not serve the resource, because the object may still exist. */
+const unlessGone = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) => {
+    if (isNotFound(error) && !isPathNotFound(error)) return undefined;
+    throw error;
+  });
+
 /** Deletes objects without remaining owners, and implements foreground deletion and orphaning. */
-export const garbageCollectorController = (context: ControllerContext): Controller =>
-  new GarbageCollector(context).controller;
+export const garbageCollectorController = (context: ControllerContext, graph = new OwnerGraph()): Controller =>
+  new GarbageCollector(context, graph).controller;
 
 /** Tracks the owners of all objects in a graph. The delete queue and the orphan queue are keyed by uid. */
 class GarbageCollector {
   readonly controller: Controller;
   readonly #context: ControllerContext;
-  readonly #graph = new OwnerGraph();
+  readonly #graph: OwnerGraph;
   readonly #monitors: Monitors;
   readonly #discovery: PeriodicController;
   readonly #examine: Reconciler;
@@ -54,7 +61,8 @@ class GarbageCollector {
   #discoveredMs = -Infinity;
   #startedMs: number | undefined;
 
-  constructor(context: ControllerContext) {
+  constructor(context: ControllerContext, graph: OwnerGraph) {
+    this.#graph = graph;
     this.#context = context;
     this.#recorder = context.recorder('garbage-collector-controller');
     this.#monitors = new Monitors(context, (ref) => ({
@@ -203,16 +211,10 @@ class GarbageCollector {
   }
 
   async #read(ref: ResourceRef, namespace: string, name: string): Promise<ObjectMeta | undefined> {
-    try {
-      return (await this.#clientOf(ref).get(name, ref.namespaced ? namespace : '')).metadata;
-    } catch (error) {
-      // If we know the kind but this API server does not serve it yet, a 404 does not prove that the owner is gone.
-      const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
-      // A cluster-scoped dependent gives us no namespace to look in. For a namespaced kind, that always causes a 404.
-      const hasPath = !ref.namespaced || namespace !== '';
-      if (isNotFound(error) && !(isKnown && hasPath && isPathNotFound(error))) return undefined;
-      throw error;
-    }
+    const request = this.#clientOf(ref).get(name, ref.namespaced ? namespace : '');
+    // A cluster-scoped dependent gives us no namespace to look in. For a namespaced kind, that always causes a 404.
+    const hasPath = !ref.namespaced || namespace !== '';
+    return (await (hasPath ? unlessGone(request) : ifFound(request)))?.metadata;
   }
 
   async #attemptToOrphan(uid: string): Promise<void> {
@@ -250,7 +252,7 @@ class GarbageCollector {
     list: unknown[],
   ): Promise<void> {
     const lists = { [field]: list.length === 0 ? null : list };
-    await ifFound(replaceLists(this.#clientOf(ref), { metadata: live }, 'metadata', lists));
+    await unlessGone(replaceLists(this.#clientOf(ref), { metadata: live }, 'metadata', lists));
   }
 
   async #delete(
@@ -265,13 +267,13 @@ class GarbageCollector {
     try {
       // Include the resource version, so that an object that just got a new owner is not deleted.
       const preconditions = { uid, resourceVersion };
-      await this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions });
+      await unlessGone(this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions }));
     } catch (error) {
-      if (isNotFound(error)) return;
+      if (!isConflict(error)) throw error;
       // A constantly updated object would conflict forever, so ignore changes that do not affect our decision.
-      const now = isConflict(error) ? await this.#read(ref, namespace ?? '', name) : undefined;
+      const now = await this.#read(ref, namespace ?? '', name);
       if (!deepEqual([now?.ownerReferences, now?.finalizers], [ownerReferences, finalizers])) throw error;
-      await ifFound(this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions: { uid } }));
+      await unlessGone(this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions: { uid } }));
     }
   }
 }
