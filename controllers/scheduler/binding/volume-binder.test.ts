@@ -4,6 +4,7 @@ import { boundByController } from '../../../api/volumes/binding.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
 import { nextTurn } from '../../../base/time/slices.ts';
 import * as refs from '../../../client/resources.ts';
+import type { KubeObject } from '../../../client/types.ts';
 import { FakeInformers } from '../../manager/testing/fake-informers.ts';
 import { VolumeBinder } from './volume-binder.ts';
 
@@ -76,4 +77,23 @@ void t.test('a binding fails as soon as its chosen volume is deleted', async (t)
   const decisions = binderWith(['v1']).binder.decide(podOf('a'), node);
   const { binder } = binderWith([]);
   await t.rejects(binder.bind(podOf('a'), node, decisions, new AbortController().signal), /"v1" was deleted/);
+});
+
+void t.test('a binding fails if its claim is replaced, or its volume loses the claim', async (t) => {
+  const replacements = [
+    [refs.persistentVolumeClaims, { metadata: { ...claimOf('a', '3').metadata, uid: 'new' } }, /"a" was deleted/],
+    [refs.persistentVolumes, { metadata: { name: 'v1', resourceVersion: '3' } }, /"v1" is no longer reserved/],
+  ] as const;
+  for (const [ref, object, message] of replacements) {
+    const { binder, informers } = binderWith(['v1']);
+    const abort = new AbortController();
+    const binding = binder.bind(podOf('a'), node, binder.decide(podOf('a'), node), abort.signal);
+    const rejected = t.rejects(binding, message);
+    await nextTurn();
+    informers.set<KubeObject>(ref, object);
+    binder.changed();
+    await nextTurn();
+    abort.abort(new Error('the binding still waits'));
+    await rejected;
+  }
 });

@@ -56,16 +56,15 @@ export class VolumeBinder implements ReservePlugin {
   /** Resolves when all claims of the pod are bound. Rejects if a claim gets no volume that the node can use. */
   async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[], signal: AbortSignal): Promise<void> {
     const asked = new Map<string | undefined, number>();
+    const assigned = new Map<PersistentVolume, number>();
     for (const { claim, volume } of decisions) {
-      if (volume !== undefined) await this.#assign(volume, claim);
+      if (volume !== undefined) assigned.set(volume, versionOf(await this.#assign(volume, claim)));
       else asked.set(claim.metadata?.name, versionOf(await this.#selectNode(claim, node.metadata?.name)));
     }
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
     while (!this.#areBound(pod, node, asked)) {
       signal.throwIfAborted();
-      for (const name of decisions.flatMap(({ volume }) => volume?.metadata?.name ?? [])) {
-        if (this.#storage.volumes.get(name) === undefined) throw new Error(`persistentvolume "${name}" was deleted`);
-      }
+      for (const decision of decisions) this.#throwIfUndone(decision, assigned);
       const leftMs = untilMs - this.#clock.monotonicMs();
       if (leftMs <= 0) throw new Error('timed out waiting for the claims to be bound');
       await this.#waiting.wait(leftMs, this.#clock, signal);
@@ -76,6 +75,19 @@ export class VolumeBinder implements ReservePlugin {
     this.#waiting.wakeAll();
   }
 
+  /** Throws if the claim can no longer get its volume. `assigned` has the version of each volume after our write. */
+  #throwIfUndone({ claim, volume }: ClaimDecision, assigned: ReadonlyMap<PersistentVolume, number>): void {
+    const { name = '', namespace, uid } = claim.metadata ?? {};
+    if (this.#storage.claims.get(name, namespace)?.metadata?.uid !== uid)
+      throw new Error(`persistentvolumeclaim "${name}" was deleted`);
+    if (volume === undefined) return;
+    const volumeName = volume.metadata?.name ?? '';
+    const latest = this.#storage.volumes.get(volumeName);
+    if (latest === undefined) throw new Error(`persistentvolume "${volumeName}" was deleted`);
+    if (versionOf(latest) >= (assigned.get(volume) ?? Infinity) && latest.spec?.claimRef?.uid !== uid)
+      throw new Error(`persistentvolume "${volumeName}" is no longer reserved for "${name}"`);
+  }
+
   /** Asks the provisioner for a volume on the node. Resolves with the annotated claim. */
   async #selectNode(claim: PersistentVolumeClaim, node: string | undefined): Promise<PersistentVolumeClaim> {
     const { name = '', namespace, uid, resourceVersion, annotations } = claim.metadata ?? {};
@@ -84,16 +96,16 @@ export class VolumeBinder implements ReservePlugin {
     return this.#client.resource(persistentVolumeClaims).patch(name, 'merge', { metadata }, namespace);
   }
 
-  async #assign(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
+  async #assign(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
     const { name, namespace, uid } = claim.metadata ?? {};
-    if (volume.spec?.claimRef?.uid === uid) return;
+    if (volume.spec?.claimRef?.uid === uid) return volume;
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
     const metadata = {
       resourceVersion: volume.metadata?.resourceVersion,
       ...(volume.spec?.claimRef === undefined && { annotations: { [boundByController]: 'yes' } }),
     };
     const change = { metadata, spec: { claimRef } };
-    await this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
+    return this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
   }
 
   /**
