@@ -31,6 +31,8 @@ interface DeleteBody {
   gracePeriodSeconds?: number;
 }
 
+const uidMismatch = (name: string): FakeStatus => new FakeStatus(409, 'Conflict', 'uid mismatch', { name });
+
 const propagationFinalizers: Record<string, string> = { Orphan: 'orphan', Foreground: 'foregroundDeletion' };
 
 /** Objects with resource versions and their history. Several fake servers can share a store. */
@@ -115,14 +117,14 @@ export class FakeStore {
   ): KubeObject {
     const current = this.get(ref, namespace, name);
     const uid = (patch as KubeObject).metadata?.uid;
-    if (uid !== undefined && uid !== current.metadata?.uid) throw new FakeStatus(409, 'Conflict', 'uid mismatch');
+    if (uid !== undefined && uid !== current.metadata?.uid) throw uidMismatch(name);
     return this.#replace(ref, namespace, name, current, patched(kind, current as JsonObject, patch, ref) as KubeObject);
   }
 
   delete(ref: ResourceRef, namespace: string, name: string, body: DeleteBody | undefined): KubeObject {
     const current = this.get(ref, namespace, name);
     const uid = body?.preconditions?.uid;
-    if (uid !== undefined && uid !== current.metadata?.uid) throw new FakeStatus(409, 'Conflict', 'uid mismatch');
+    if (uid !== undefined && uid !== current.metadata?.uid) throw uidMismatch(name);
     const grace = body?.gracePeriodSeconds ?? 0;
     if (ref.resource === 'pods' && grace > 0) {
       const deletionTimestamp = current.metadata?.deletionTimestamp ?? rfc3339(systemClock.nowMs() + grace * 1000);

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { pods } from '../../client/resources.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { disruptPod } from './disruption.ts';
 import { startCluster } from './testing/cluster.ts';
@@ -25,3 +26,16 @@ void t.test(
     test.notOk(find().status?.conditions);
   },
 );
+
+void t.test('disruptPod tells a replaced pod from a refusal by the details of the Status', async (test) => {
+  const { client, server, create } = await startCluster(test, { controllers: [] });
+  const pod = create(pods, { metadata: { name: 'fluid' } });
+  const disruptWith = (status: FakeStatus): Promise<void> => {
+    server.intercept = () => status;
+    return disruptPod(client.resource(pods), pod, { reason: 'Test', fail: false }, '2026-01-01T00:00:00Z');
+  };
+  const invalid = (field: string) => new FakeStatus(422, 'Invalid', 'invalid', { name: 'fluid', causes: [{ field }] });
+  await test.resolves(disruptWith(invalid('metadata.uid')), 'kube-apiserver refuses the patch of a replaced pod');
+  await test.rejects(disruptWith(invalid('status.phase')), { code: 422 });
+  await test.rejects(disruptWith(new FakeStatus(409, 'Conflict', 'a webhook protects "fluid"')), { code: 409 });
+});

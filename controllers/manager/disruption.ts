@@ -1,6 +1,6 @@
 import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { isConflict, isNotFound } from '../../client/api-errors.ts';
+import { isConflict, isInvalid, isNotFound } from '../../client/api-errors.ts';
 import type { ResourceClient } from '../../client/types.ts';
 
 export interface Disruption {
@@ -30,6 +30,14 @@ function disruptionPatch({ metadata }: Pod, { reason, message, fail }: Disruptio
   return { metadata: { uid }, status };
 }
 
+/**
+ * True if a write whose only precondition is the uid has found another pod with this name. The API server's own conflict
+ * names the pod in its details, unlike a webhook's. kube-apiserver refuses such a patch as invalid instead.
+ */
+const isReplaced = (error: unknown, name: string): boolean =>
+  (isConflict(error) && error.status?.details?.name === name) ||
+  (isInvalid(error) && error.status?.details?.causes?.some(({ field }) => field === 'metadata.uid') === true);
+
 /** Writes the reason into the pod's status, then deletes the pod. Succeeds if it is already gone. */
 export async function disruptPod(
   resource: ResourceClient<Pod>,
@@ -47,8 +55,6 @@ export async function disruptPod(
       gracePeriodSeconds: disruption.gracePeriodSeconds,
     });
   } catch (error) {
-    // A conflict about the uid means that another pod has the name now.
-    const isReplaced = isConflict(error) && error.message.toLowerCase().includes('uid');
-    if (!isNotFound(error) && !isReplaced) throw error;
+    if (!isNotFound(error) && !isReplaced(error, name)) throw error;
   }
 }
