@@ -72,3 +72,20 @@ void t.test('a storage migration waits while the discovery of its group is down'
     t.ok(has(outcome), name);
   }
 });
+
+void t.test('a storage migration rewrites an object again if the server did not serve its resource', async (t) => {
+  const controllers = ['storage-version-migrator-controller'];
+  const { server, store, create } = await startCluster(t, { controllers, leaderElect: false });
+  const noPath = new FakeStatus(404, 'NotFound', 'the server could not find the requested resource');
+  let patches = 0;
+  server.intercept = (_, path) => (path.endsWith('/jobs/a') && ++patches === 1 ? noPath : undefined);
+  create(refs.jobs, { metadata: { name: 'a' } });
+  create(refs.storageVersionMigrations, {
+    metadata: { name: 'm' },
+    spec: { resource: { group: 'batch', resource: 'jobs' } },
+  });
+  await eventually('the migration succeeds', () =>
+    isConditionTrue(store.get(refs.storageVersionMigrations, '', 'm') as StorageVersionMigration, 'Succeeded'),
+  );
+  t.ok(patches > 1);
+});

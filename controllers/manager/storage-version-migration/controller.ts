@@ -2,7 +2,7 @@ import { rfc3339 } from '../../../base/clock.ts';
 import type { CustomResourceDefinition } from '../../../api/types/apiextensions-v1.ts';
 import type { StorageVersionMigration } from '../../../api/types/storagemigration-v1.ts';
 import { ApiError, type KubeObject, type Lister, type ResourceRef } from '../../../client/types.ts';
-import { ifFound, isConflict, isExpired, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, isConflict, isExpired, isNotFound, isPathNotFound, messageOf } from '../../../client/api-errors.ts';
 import { discoverResources, isGroupIncomplete } from '../../../client/discovery.ts';
 import { customResourceDefinitions, storageVersionMigrations } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -14,9 +14,14 @@ const pageItems = 500;
 /** How long after its creation a migration waits for the API server to serve the resource, before it fails. */
 const unservedMsMax = 60_000;
 
-/** True if the server is busy or unreachable, or a list's continue token expired. The migration then restarts later. */
+/**
+ * True if the server is busy, unreachable or does not serve the version, or if a list's continue token expired. The
+ * migration then restarts later.
+ */
 const isTransient = (error: unknown): boolean =>
-  isExpired(error) || (error instanceof ApiError && (error.code === 0 || error.code === 429 || error.code >= 500));
+  isExpired(error) ||
+  isPathNotFound(error) ||
+  (error instanceof ApiError && (error.code === 0 || error.code === 429 || error.code >= 500));
 
 /**
  * Rewrites all objects of a resource, so that they are stored in the current storage version and with the current
@@ -96,8 +101,8 @@ class Migrator {
           // a no-op patch makes the server rewrite the object if its stored form is outdated
           await objects.patch(name, 'merge', { metadata: { uid, resourceVersion } }, namespace);
         } catch (error) {
-          // a conflict or a 404 is harmless: another client has just rewritten or deleted the object
-          if (!isConflict(error) && !isNotFound(error)) throw error;
+          // a conflict or a missing object is harmless: another client has just rewritten or deleted the object
+          if (isPathNotFound(error) || (!isConflict(error) && !isNotFound(error))) throw error;
         }
       }
       token = page.metadata.continue;
