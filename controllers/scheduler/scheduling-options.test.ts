@@ -123,6 +123,22 @@ void t.test('an extender chooses among the candidate nodes for preemption', asyn
   t.strictSame(Object.keys(asked[0]?.['NodeNameToMetaVictims'] ?? {}).sort(), ['n1', 'n2']);
 });
 
+void t.test('preemption skips a node that only an extender refuses, because it has no victims', async (t) => {
+  const file = await extender(t, 'filterVerb: filter', (_, { NodeNames }) => ({
+    NodeNames: (NodeNames as string[]).filter((name) => name !== 'refused'),
+  }));
+  const { get, server } = await scheduledCluster(t, ['n1', 'refused'], readSchedulerConfiguration(file).scheduling);
+  const create = (name: string, cpu: string, spec: object): void => {
+    const containers = [{ name: 'c', resources: { requests: { cpu } } }];
+    server.store.create(pods, 'default', { metadata: { name }, spec: { containers, ...spec } } as Pod);
+  };
+  create('large', '3', { nodeName: 'n1' });
+  create('small', '1', { nodeName: 'refused' });
+  create('urgent', '3', { priority: 100 });
+  await eventually('a node is nominated', () => get('urgent').status?.nominatedNodeName !== undefined);
+  t.equal(get('urgent').status?.nominatedNodeName, 'n1');
+});
+
 /** Delays the binding of a group's pods until all of them have a node. */
 class Gang implements ReservePlugin {
   readonly name = 'Gang';
