@@ -32,11 +32,11 @@ async function scarceCluster(test: Test, options: Partial<SchedulerOptions> = {}
     put(resourceClaims, name, { spec: { devices: { requests } } });
     put(persistentVolumeClaims, name, { spec: { ...storage, resources: { requests: size } } });
   }
-  const createPod = (name: string, need: 'device' | 'volume'): void => {
+  const createPod = (name: string, need: 'device' | 'volume', claimName = name): void => {
     const needs =
       need === 'device'
-        ? { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }
-        : { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: name } }] };
+        ? { resourceClaims: [{ name: 'gpu', resourceClaimName: claimName }] }
+        : { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] };
     put(pods, name, { spec: { containers: [], ...needs } });
   };
   const isRefused = (name: string): boolean => get(name).status?.conditions?.[0]?.reason === 'Unschedulable';
@@ -58,6 +58,36 @@ for (const need of ['device', 'volume'] as const) {
     await t.resolves(eventually('b holds it', () => reserved.includes('b')));
   });
 }
+
+void t.test('the late end of a reservation does not free a device that another pod has reserved since', async (t) => {
+  const steps: string[] = [];
+  let endBinding = (): void => {};
+  const slow = {
+    preBind: () => new Promise<void>((resolve) => ((endBinding = resolve), steps.push('binding'))),
+    unreserve: () => void steps.push('unreserved'),
+  };
+  const neverPermitted = { permit: () => new Promise<void>(() => {}) };
+  const { store, createPod, isRefused } = await scarceCluster(t, {
+    reservePlugins: [
+      { name: 'Hold', reserve: ({ pod }) => (steps.push(pod.metadata?.name ?? '') === 1 ? slow : neverPermitted) },
+    ],
+  });
+  createPod('a', 'device');
+  await eventually('a has written its claim', () => steps.includes('binding'));
+  store.delete(pods, 'default', 'a', undefined);
+  store.patch(resourceClaims, 'default', 'a', { status: null }, '');
+  // the watch shows this new claim only after the deallocation
+  store.create(resourceClaims, 'default', { metadata: { name: 'empty' }, spec: {} } as KubeObject);
+  createPod('marker', 'device', 'empty');
+  await eventually('the claim is seen to be deallocated', () => steps.includes('marker'));
+  createPod('successor', 'device', 'a');
+  await eventually('its successor holds the device', () => steps.includes('successor'));
+  endBinding();
+  await eventually('the reservation of a ends', () => steps.includes('unreserved'));
+  createPod('b', 'device');
+  await eventually('a decision', () => steps.includes('b') || isRefused('b'));
+  t.notOk(steps.includes('b'));
+});
 
 /** Like `scarceCluster`, but the scheduler's watch of ResourceClaims is down after it has seen them. */
 async function clusterWithStaleClaims(test: Test, refuse: (path: string) => boolean = () => false) {

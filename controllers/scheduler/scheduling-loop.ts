@@ -113,6 +113,7 @@ export class SchedulingLoop {
     const { queue, clock } = this.#options;
     const cancelFlush = clock.every(flushPeriodMs, () => {
       queue.flushUnschedulable(clock.monotonicMs());
+      this.#requests.add(this.#recheckDevices());
       this.#wake();
     });
     const onAbort = (): void => this.#wake();
@@ -135,6 +136,10 @@ export class SchedulingLoop {
     signal.removeEventListener('abort', onAbort);
     await this.#binder.stop();
     await this.#requests.below(1);
+  }
+
+  async #recheckDevices(): Promise<void> {
+    if (await this.#options.claims.recheckAssumed()) this.changed('devices-changed');
   }
 
   #idle(): Promise<void> {

@@ -1,12 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
+import { claimFinalizer } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../../api/types/resource-v1.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import { deviceClasses, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import type { KubeObject } from '../../../client/types.ts';
-import { scheduledCluster } from '../testing/scheduled-cluster.ts';
+import { FakeInformers } from '../../manager/testing/fake-informers.ts';
+import { clusterListers } from '../cache/cluster-listers.ts';
+import { podInfoOf } from '../cache/pod-info.ts';
+import { node, scheduledCluster } from '../testing/scheduled-cluster.ts';
+import { ClaimBinder } from './claim-binder.ts';
+import { ClusterDevices } from './cluster-devices.ts';
 
 const slice = {
   metadata: { name: 's' },
@@ -70,4 +77,34 @@ void t.test('a claim is unreserved if its pod is deleted while the device is bei
   await eventually('the claim is reserved', isReserved);
   store.delete(pods, 'default', 'a', undefined);
   await t.resolves(eventually('the claim is free', () => !isReserved()));
+});
+
+void t.test('a slow response does not free a device that a later pod has reserved for the same claim', async (t) => {
+  const informers = new FakeInformers();
+  const clock = new TestClock();
+  const listers = clusterListers((ref) => informers.informer(ref).lister);
+  const devices = new ClusterDevices(listers, clock);
+  const claimAt = (resourceVersion: string): ResourceClaim => ({
+    ...claim,
+    metadata: { ...claim.metadata, uid: 'gpu', resourceVersion, finalizers: [claimFinalizer] },
+  });
+  informers.set(deviceClasses, { metadata: { name: 'gpu' }, spec: {} });
+  informers.set(resourceSlices, slice);
+  informers.set(resourceClaims, claimAt('1'));
+  let respond = (): void => {};
+  const updateStatus = () => new Promise((resolve) => (respond = () => resolve(claimAt('2'))));
+  const client = { resource: () => ({ updateStatus }) };
+  const binder = new ClaimBinder(client as never, devices, clock, () => undefined, undefined as never);
+  const reserve = (uid: string) => {
+    const spec = { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] };
+    return binder.reserve(podInfoOf({ metadata: { uid, namespace: 'default' }, spec }), { node: node('n2') } as never);
+  };
+  const writing = reserve('first')?.preBind?.(new AbortController().signal);
+  // the watch shows the allocation and then its removal, both before the response
+  devices.observe({ ...claimAt('2'), status: { allocation: {} } });
+  informers.set(resourceClaims, claimAt('3'));
+  reserve('second');
+  respond();
+  await writing;
+  t.ok(devices.assumedFor(claimAt('3')));
 });

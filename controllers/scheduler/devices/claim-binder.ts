@@ -2,7 +2,7 @@ import { claimFinalizer, isReservedFor } from '../../../api/pods/pod-resource-cl
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { AllocationResult, ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
-import { isNotFound } from '../../../client/api-errors.ts';
+import { ifFound, isNotFound } from '../../../client/api-errors.ts';
 import { retryOnConflict } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims } from '../../../client/resources.ts';
@@ -76,7 +76,7 @@ export class ClaimBinder implements ReservePlugin {
         await this.#prepared(written, this.#boundMsOf(pod), signal);
       },
       unreserve: async () => {
-        for (const { claim } of allocations) this.#devices.forgetUnlessWritten(claim);
+        for (const { claim, allocation } of allocations) this.#devices.forgetUnlessWritten(claim, allocation);
         for (const claim of written) await this.#release(pod, claim);
       },
     };
@@ -114,9 +114,41 @@ export class ClaimBinder implements ReservePlugin {
 
   /** Writes the allocation, if there is a new one, and reserves the claim for the pod. */
   async #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
-    const written = await retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
-    this.#devices.wrote(written);
-    return written;
+    try {
+      const written = await retryOnConflict(this.#claims, claim, (latest) => this.#writeOnce(latest, pod, allocation));
+      if (allocation) this.#devices.wrote(written, allocation);
+      return written;
+    } catch (error) {
+      if (allocation) {
+        // The server may have stored the allocation, so keep it assumed until we have read the claim.
+        this.#devices.wrote(claim, allocation, Infinity);
+        await this.#recheck(claim);
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * Reads the claims whose written allocations the cache does not show. No event reports a write that has failed, or a
+   * claim that is created and deleted while the watch is down. Resolves with true if a device may be free again.
+   */
+  async recheckAssumed(): Promise<boolean> {
+    const claims = this.#devices.unconfirmed();
+    for (const claim of claims) await this.#recheck(claim);
+    return claims.some((claim) => !this.#devices.assumedFor(claim));
+  }
+
+  async #recheck(claim: ResourceClaim): Promise<void> {
+    const { name = '', namespace, uid } = claim.metadata ?? {};
+    const assumed = this.#devices.assumedFor(claim);
+    if (assumed?.writtenVersion === undefined) return;
+    try {
+      const latest = await ifFound(this.#claims.get(name, namespace));
+      if (latest && latest.metadata?.uid === uid) this.#devices.wrote(latest, assumed.allocation);
+      else this.#devices.forget(claim);
+    } catch {
+      // the allocation stays assumed until the next check
+    }
   }
 
   async #writeOnce(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
@@ -159,7 +191,6 @@ export class ClaimBinder implements ReservePlugin {
   async #release(pod: Pod, claim: ResourceClaim): Promise<void> {
     const { name = '', namespace, uid } = claim.metadata ?? {};
     if (claim.metadata?.generateName?.endsWith('-extended-resources-')) {
-      this.#devices.forget(claim);
       await this.deleteClaim(claim);
       return;
     }

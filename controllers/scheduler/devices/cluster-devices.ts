@@ -31,6 +31,17 @@ const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
   return made === other ? (a.metadata?.name ?? '') < (b.metadata?.name ?? '') : made > other;
 };
 
+/** An allocation that the cached claim does not show yet. */
+export interface AssumedAllocation {
+  readonly claim: ResourceClaim;
+  readonly allocation: AllocationResult;
+  /**
+   * the claim's version after the write of the allocation; undefined until the write has ended, and Infinity if we do
+   * not know its outcome
+   */
+  writtenVersion?: number;
+}
+
 /** The scheduler's view of the cluster's devices, and of the ResourceClaims with which pods request them. */
 export class ClusterDevices {
   readonly #listers: DeviceListers;
@@ -39,7 +50,7 @@ export class ClusterDevices {
    * allocations that the cached claims do not show yet, by claim UID. A written allocation stays here until the cache
    * has caught up with the write, whether or not its pod is bound
    */
-  readonly #assumed = new Map<string, { readonly allocation: AllocationResult; writtenVersion?: number }>();
+  readonly #assumed = new Map<string, AssumedAllocation>();
   #slices: readonly ResourceSlice[] | undefined;
   /** the DeviceClass that provides each extended resource, by resource name */
   #providers: Map<string, DeviceClass> | undefined;
@@ -99,30 +110,37 @@ export class ClusterDevices {
     return this.#listers.deviceClaims.get(claim.metadata?.name ?? '', claim.metadata?.namespace);
   }
 
-  isAssumed({ metadata }: ResourceClaim): boolean {
-    return this.#assumed.has(metadata?.uid ?? '');
+  assumedFor({ metadata }: ResourceClaim): AssumedAllocation | undefined {
+    return this.#assumed.get(metadata?.uid ?? '');
   }
-  assume({ metadata }: ResourceClaim, allocation: AllocationResult): void {
-    this.#assumed.set(metadata?.uid ?? '', { allocation });
+  /** Returns the claims whose allocation is assumed although its write has ended. */
+  unconfirmed(): ResourceClaim[] {
+    return [...this.#assumed.values()].flatMap(({ claim, writtenVersion }) => (writtenVersion ? claim : []));
+  }
+  assume(claim: ResourceClaim, allocation: AllocationResult): void {
+    this.#assumed.set(claim.metadata?.uid ?? '', { claim, allocation });
   }
   forget({ metadata }: ResourceClaim): void {
     this.#assumed.delete(metadata?.uid ?? '');
   }
-  forgetUnlessWritten(claim: ResourceClaim): void {
-    if (this.#assumed.get(claim.metadata?.uid ?? '')?.writtenVersion === undefined) this.forget(claim);
+  /** Like `wrote`, it keeps any other allocation, which a later pod has assumed for the same claim. */
+  forgetUnlessWritten(claim: ResourceClaim, allocation: AllocationResult): void {
+    const assumed = this.assumedFor(claim);
+    if (assumed?.allocation === allocation && assumed.writtenVersion === undefined) this.forget(claim);
   }
 
-  /** Call it with the server's response to the write of an assumed allocation. */
-  wrote(claim: ResourceClaim): void {
-    const assumed = this.#assumed.get(claim.metadata?.uid ?? '');
-    if (assumed) assumed.writtenVersion = versionOf(claim);
+  /** Call it when the write of an assumed allocation has ended, with a version of the claim from after the write. */
+  wrote(claim: ResourceClaim, allocation: AllocationResult, version = versionOf(claim)): void {
+    const assumed = this.assumedFor(claim);
+    if (assumed?.allocation !== allocation) return;
+    assumed.writtenVersion = Math.min(version, assumed.writtenVersion ?? Infinity);
     const cached = this.current(claim);
     if (cached) this.observe(cached);
   }
 
   /** Call it when a claim reaches the cache. After a relist, the claim may already have lost the allocation again. */
   observe(claim: ResourceClaim): void {
-    const writtenVersion = this.#assumed.get(claim.metadata?.uid ?? '')?.writtenVersion ?? Infinity;
+    const writtenVersion = this.assumedFor(claim)?.writtenVersion ?? Infinity;
     if (claim.status?.allocation || versionOf(claim) >= writtenVersion) this.forget(claim);
   }
 

@@ -44,7 +44,7 @@ function refusalOf(claim: ResourceClaim, pod: Pod, devices: ClusterDevices): str
     const { reservedFor = [] } = status;
     return reservedFor.length >= consumersMax && !isReservedFor(claim, pod) ? 'resourceclaim in use' : undefined;
   }
-  if (devices.isAssumed(claim)) return `resource claim ${keyOf(claim)} is in the process of being allocated`;
+  if (devices.assumedFor(claim)) return `resource claim ${keyOf(claim)} is in the process of being allocated`;
   for (const { name, exactly, firstAvailable = [] } of spec?.devices?.requests ?? []) {
     const asked = exactly
       ? [{ ...exactly, name }]
