@@ -41,9 +41,9 @@ function apiErrorOf(error: unknown): ApiError {
 }
 
 /**
- * An API server, its client and a clock in memory, for seeded tests of controllers. Requests, responses and watch events
- * wait until `step` picks them, so the seed decides their order. Until `settle`, requests fail, responses are slow or lost, and
- * watches lag or expire.
+ * An API server, its client and a clock in memory, for seeded tests of controllers. Requests, responses and watch
+ * events wait until `step` picks them, so the seed decides their order. Until `settle`, requests fail, responses are
+ * slow or lost, and watches lag or expire.
  */
 export class SimulatedApi {
   readonly store = new FakeStore();
@@ -86,7 +86,7 @@ export class SimulatedApi {
     return this.store.create(ref, ref.namespaced ? 'default' : '', { ...object, metadata });
   }
 
-  /** Delivers one message or event, or advances the clock. May start or end a fault of one of the `watched` resources. */
+  /** Delivers one message or event, or advances the clock. May start or end a fault of a `watched` resource. */
   async step(watched: readonly ResourceRef[]): Promise<void> {
     const ref = this.pick(watched);
     const dice = this.#random.below(100);
@@ -216,7 +216,8 @@ export class SimulatedApi {
     signal?.addEventListener('abort', () => watch.send(lost));
     this.#watches.add(watch);
     try {
-      while (!signal?.aborted) {
+      for (;;) {
+        if (signal?.aborted) return;
         const next = await new Promise<WatchEvent<KubeObject> | ApiError>((resolve) => (watch.send = resolve));
         if (next instanceof ApiError) throw next;
         yield next;

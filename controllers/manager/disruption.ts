@@ -31,8 +31,8 @@ function disruptionPatch({ metadata }: Pod, { reason, message, fail }: Disruptio
 }
 
 /**
- * True if a write whose only precondition is the uid has found another pod with this name. The API server's own conflict
- * names the pod in its details, unlike a webhook's. kube-apiserver refuses such a patch as invalid instead.
+ * True if a write whose only precondition is the uid has found another pod with this name. The API server's own
+ * conflict names the pod in its details, unlike a webhook's. kube-apiserver refuses such a patch as invalid instead.
  */
 const isReplaced = (error: unknown, name: string): boolean =>
   (isConflict(error) && error.status?.details?.name === name) ||
