@@ -298,7 +298,7 @@ void t.test('a machine halts even if its disk is full', { skip }, async (t) => {
     const { bavail, bsize } = statfsSync(dataDir);
     writeFileSync(join(dataDir, 'filler'), Buffer.alloc(bavail * bsize));
     t.equal(new Link({ dataDir, log: silentLog } as LinkOptions).halt('it is a copy'), 'it is a copy');
-    t.equal(haltOf(dataDir), '');
+    t.match(haltOf(dataDir), /`kuorum logs link`/);
   } finally {
     spawnSync('umount', ['-l', dataDir]);
   }

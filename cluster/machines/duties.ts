@@ -2,11 +2,19 @@
  * A duty is a background task of the link process, which connects this machine to the others. Each duty first checks
  * locally whether it has work, so it costs an idle cluster little. Each is safe to repeat.
  */
+import { existsSync } from 'node:fs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
-import { removalReasonOf, isVoting, linkName, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import {
+  haltFileOf,
+  removalReasonOf,
+  isVoting,
+  linkName,
+  otherMachines,
+  ownMachine,
+} from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { certificateCheckMs } from '../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
@@ -170,7 +178,10 @@ export function startPeriodicTasks(host: Host, log: Log, more: Readonly<Record<s
   };
   const cancel = systemClock.every(periodMs, () => {
     const own = ownMachine(host.link.table);
-    const why = removalReasonOf({ dataDir: host.layout().dataDir, machines: host.link.table });
+    const { dataDir } = host.layout();
+    // an unreadable folder prevents a start, but does not stop a running machine
+    const mustStop = own === undefined || existsSync(haltFileOf(dataDir));
+    const why = mustStop ? removalReasonOf({ dataDir, machines: host.link.table }) : undefined;
     if (why !== undefined) void run('stop this machine', () => stopRemoved(host.layout(), why, log));
     else if (own !== undefined)
       for (const [name, duty] of Object.entries(duties)) void run(name, () => duty(host, own, log));

@@ -2,9 +2,10 @@
  * The table of machines. It is created the first time `kuorum invite` runs. See
  * docs/internals/machines.md for the design.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError, messageOf } from '../../../base/user-error.ts';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
 
@@ -58,6 +59,8 @@ export const tableFileOf = (dataDir: string): string => linkFileOf(dataDir, 'mac
 /** Thrown if one of the cluster's state files cannot be read. `kuorum reset` works despite this error. */
 export class DamagedStateError extends UserError {}
 
+const unreadableText = (path: string, error: unknown): string => `${path} cannot be read (${messageOf(error)})`;
+
 /** Returns undefined if the file does not exist. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
 export function readStateFile<T>(path: string, otherwise = 'delete the cluster with `kuorum reset`'): T | undefined {
@@ -65,7 +68,9 @@ export function readStateFile<T>(path: string, otherwise = 'delete the cluster w
     return JSON.parse(readFileSync(path, 'utf8')) as T;
   } catch (error) {
     if (isDenied(error)) throw new DamagedStateError(noAccessText(path));
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT' || !existsSync(path)) return undefined;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || isMissing(path)) return undefined;
+    if (code !== undefined && code !== 'EISDIR') throw new DamagedStateError(unreadableText(path, error));
     throw new DamagedStateError(`${path} is damaged (${messageOf(error)}). Restore the file, or ${otherwise}`);
   }
 }
@@ -119,8 +124,21 @@ export const removedText =
  */
 export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
 
-export const haltOf = (dataDir: string): string | undefined =>
-  existsSync(haltFileOf(dataDir)) ? readFileSync(haltFileOf(dataDir), 'utf8').trim() : undefined;
+/** The reason to give if the disk was too full to write the real one. */
+const unwrittenHaltText = (file: string): string =>
+  'this machine has stopped, because of a conflict with another machine, and could not write the reason to its disk. ' +
+  `\`kuorum logs link\` may show it. Run \`kuorum reset\` and join again, or resolve the conflict and delete ${file}`;
+
+/** Returns why this machine must not start. Undefined only if the halt file is known to be missing. */
+export function haltOf(dataDir: string): string | undefined {
+  const file = haltFileOf(dataDir);
+  if (isMissing(file)) return undefined;
+  try {
+    return readFileSync(file, 'utf8').trim() || unwrittenHaltText(file);
+  } catch (error) {
+    return unreadableText(file, error);
+  }
+}
 
 interface MachinePlace {
   readonly dataDir: string;
