@@ -73,7 +73,9 @@ export class Mirror {
   follow(layout: Layout): Promise<void> {
     for (const [socket, machine] of this.#storeStreams) if (!this.#link.isUp(machine)) socket.destroy();
     for (const [key, pool] of this.#pools) if (!this.#link.isUp({ key }) && this.#pools.delete(key)) pool.close();
-    return (this.#last = this.#last.then(() => this.#follow(layout)));
+    const following = this.#last.then(() => this.#follow(layout));
+    this.#last = following.catch(() => {});
+    return following;
   }
 
   stop(): void {
@@ -125,6 +127,9 @@ export class Mirror {
         ? await listenUnix(server, at)
         : void (await once(server.listen(at, '127.0.0.1'), 'listening'));
     server.on('error', () => {}); // a failed accept affects only that connection
-    return () => void (remove?.(), server.close());
+    return () => {
+      server.close(); // first, because the removal may throw
+      remove?.();
+    };
   }
 }

@@ -37,9 +37,9 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
     lastTrouble = messageOf(error);
   };
   const follow = async (): Promise<void> => {
+    isNoted = false; // stays false if a step fails, as the write does on a full disk
     await mirror.follow(layout());
     if (!isReady) return;
-    isNoted = false; // stays false if the write fails, as on a full disk
     noteAnswering(
       initialLayout,
       link.table.machines.filter((machine) => link.isUp(machine)),
