@@ -71,7 +71,8 @@ export class PodDevice {
   readonly #outer: number;
   readonly #holder: ChildProcess;
   readonly #socket: Socket;
-  #routed: readonly string[] = [];
+  /** the ranges that may have a route. After a failed command, some of them have none */
+  readonly #routes = new Map<string, 'present' | 'unknown'>();
 
   private constructor(outer: number, holder: ChildProcess, socket: Socket) {
     this.#outer = outer;
@@ -126,13 +127,20 @@ export class PodDevice {
 
   /** Routes exactly these ranges to the device. */
   async route(ranges: readonly string[]): Promise<void> {
-    const route = (range: string): string => `${range} dev ${device} metric 1024`;
-    const lines = [
-      ...ranges.filter((range) => !this.#routed.includes(range)).map((range) => `route replace ${route(range)}`),
-      ...this.#routed.filter((range) => !ranges.includes(range)).map((range) => `route delete ${route(range)}`),
-    ];
-    if (lines.length > 0) await ip(this.#outer, lines);
-    this.#routed = ranges;
+    const change = (verb: 'replace' | 'delete', changed: readonly string[]): Promise<void> => {
+      for (const range of changed) this.#routes.set(range, 'unknown');
+      const lines = changed.map((range) => `route ${verb} ${range} dev ${device} metric 1024`);
+      return ip(this.#outer, lines);
+    };
+    const missing = ranges.filter((range) => this.#routes.get(range) !== 'present');
+    if (missing.length > 0) await change('replace', missing);
+    for (const range of missing) this.#routes.set(range, 'present');
+    for (const range of [...this.#routes.keys()].filter((each) => !ranges.includes(each))) {
+      await change('delete', [range]).catch((error: Error) => {
+        if (!error.message.includes('No such process')) throw error; // the kernel's words for "no such route"
+      });
+      this.#routes.delete(range);
+    }
   }
 
   deliver(packet: Buffer): void {
