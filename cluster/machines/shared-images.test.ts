@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, utimesSync } from 'node:fs';
 import t from 'tap';
 import { linkFileOf } from '../state/config/machine-table.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
@@ -47,4 +47,13 @@ void t.test('a machine that cannot list its archives does not block those of oth
   const fetcher = new ImageFetcher({ link, layout: () => layout } as unknown as Host);
   for (let round = 0; round < 2; round++) await t.rejects(fetcher.follow(), /damaged/);
   t.strictSame([...asked], ['b', 'c']);
+});
+
+void t.test('an archive without a record is deleted: at once after an error, and later after a kill', async (t) => {
+  const images = { 'killed.tar': '', 'copying.tar': '', 'kept.tar': '', 'kept.json': '{' };
+  const dataDir = t.testdir({ 'app.tar': '', link: { images } });
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir });
+  for (const name of ['killed', 'kept']) utimesSync(linkFileOf(dataDir, `images/${name}.tar`), 0, 0);
+  await t.rejects(shareArchive(layout, `${dataDir}/app.tar`, ['app:1']), /kept\.json is damaged/);
+  t.strictSame(readdirSync(linkFileOf(dataDir, 'images')).sort(), ['copying.tar', 'kept.json', 'kept.tar']);
 });

@@ -9,11 +9,13 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '../../base/clock.ts';
+import { isMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { linkFileOf, otherMachines, readLinkFile, type Machine } from '../state/config/machine-table.ts';
+import { abandonedIn } from '../../node/images/leftovers.ts';
 import { readNames } from '../state/folders/folder-content.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { ownProgram } from '../../base/own-program.ts';
@@ -76,6 +78,25 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
+/** Copies `file` into the folder. Also deletes the old copies that killed commands have left without a record. */
+async function keepArchive(layout: Layout, file: string, archive: Archive): Promise<void> {
+  makeFolderSync(folderOf(layout), 0o700);
+  for (const name of await abandonedIn(folderOf(layout), loadMs)) {
+    const path = join(folderOf(layout), name);
+    if (isMissing(path.replace(/\.tar$/, '.json'))) rmSync(path, { force: true });
+  }
+  const copy = fileOf(layout, archive.id, 'tar');
+  const record = fileOf(layout, archive.id, 'json');
+  try {
+    await copyFile(file, copy);
+    syncToDisk(copy);
+    noteLoaded(layout, archive);
+    writeWholeSync(record, JSON.stringify(archive));
+  } finally {
+    if (isMissing(record)) rmSync(copy, { force: true });
+  }
+}
+
 /**
  * After this machine has loaded an archive, tells the other machines to fetch it. Resolves with a status line for each
  * other machine that runs nodes.
@@ -90,11 +111,7 @@ export async function shareArchive(
   // choose a time after all known loads of these names, even if this machine's clock is behind
   const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
   const archive = { id: newSecret(), names, alias, atMs };
-  makeFolderSync(folderOf(layout), 0o700);
-  await copyFile(file, fileOf(layout, archive.id, 'tar'));
-  syncToDisk(fileOf(layout, archive.id, 'tar'));
-  noteLoaded(layout, archive);
-  writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify(archive));
+  await keepArchive(layout, file, archive);
   const answering = answeringMachines(layout);
   const tell = async (machine: Machine): Promise<string> => {
     if (!answering.includes(machine.key)) return `${machine.name} gets it when it next connects`;
