@@ -1,13 +1,22 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { textOrEmpty } from './text-or-empty.ts';
+import { processExists } from './process-exists.ts';
 import { procNumber } from './proc-number.ts';
+import { undefinedUnlessShortage } from './shortage.ts';
 
-/** Reads facts about processes from /proc, or from ps on systems without it. */
+/**
+ * Reads facts about processes from /proc, or from ps on systems without it. A lack of descriptors or memory never makes
+ * a process count as ended: the functions throw, except for `processStateOf`.
+ */
 
 /** Reads /proc/<pid>/stat. Undefined without /proc, or if there is no such process. */
 export function procStat(pid: number): Record<'state' | 'parent' | 'group' | 'started', string> | undefined {
-  const stat = textOrEmpty(`/proc/${pid}/stat`);
+  let stat: string;
+  try {
+    stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  } catch (error) {
+    return undefinedUnlessShortage(error);
+  }
   if (stat === '') return undefined;
   // the command name before the fields can contain spaces and brackets
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -19,8 +28,8 @@ function ps(pid: number, column: string): string | undefined {
   const env = { ...process.env, TZ: 'UTC', LC_ALL: 'C' };
   try {
     return execFileSync('ps', ['-o', `${column}=`, '-p', String(pid)], { encoding: 'utf8', env }).trim() || undefined;
-  } catch {
-    return undefined;
+  } catch (error) {
+    return undefinedUnlessShortage(error);
   }
 }
 
@@ -50,8 +59,14 @@ export function processGroupOf(pid: number): string | undefined {
   return hasProc ? procStat(pid)?.group : ps(pid, 'pgid');
 }
 
+/** Never throws, because timers poll it. If the state cannot be read, a process that exists counts as running. */
 export function processStateOf(pid: number): 'running' | 'paused' | 'gone' {
-  const letter = (hasProc ? procStat(pid)?.state : ps(pid, 'state'))?.[0];
+  let letter: string | undefined;
+  try {
+    letter = (hasProc ? procStat(pid)?.state : ps(pid, 'state'))?.[0];
+  } catch {
+    return pid > 0 && processExists(pid) ? 'running' : 'gone';
+  }
   if (letter === undefined || letter === 'Z' || letter === 'X') return 'gone';
   return letter === 'T' || letter === 't' ? 'paused' : 'running';
 }

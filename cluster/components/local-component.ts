@@ -13,7 +13,7 @@ import { damageIn } from '../members/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
 import { restoreCaCerts } from '../processes/component-environment.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
-import { logFileOf, noteEnd, stateOf } from '../processes/processes.ts';
+import { isKnownToBe, logFileOf, noteEnd } from '../processes/processes.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { latestLayout, loadState } from '../state/layout/state.ts';
 import { machineErrorText } from '../processes/lifecycle/machine-error.ts';
@@ -123,8 +123,8 @@ async function runBalancer(layout: Layout, log: Log): Promise<void> {
         return {
           port: apiPort,
           isRemote,
-          isPaused: () => (isRemote ? !mayAnswer(latest(), name) : stateOf(layout, name).state === 'paused'),
-          ...(hasProc && { runs: () => mayAnswer(latest(), name) }),
+          isPaused: () => (isRemote ? !mayAnswer(latest(), name) : isKnownToBe(layout, name, 'paused')),
+          ...(hasProc && { runs: () => (isRemote ? mayAnswer(latest(), name) : isKnownToBe(layout, name, 'running')) }),
         };
       }),
     ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),

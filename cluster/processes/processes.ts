@@ -22,6 +22,8 @@ import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/own-program.ts';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
+import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 import { signalAll } from '../../base/system/signal-all.ts';
 
 /**
@@ -80,12 +82,19 @@ function searchRun({ dataDir, logDir, pkiDir }: Layout, component: string): RunF
   return run && processStartOf(run.pid) === run.started && processStateOf(run.pid) !== 'gone' ? run : undefined;
 }
 
-function readRun(layout: Layout, component: string): RunFile | undefined {
+/** `onReadError` throws for those errors that must not count as a missing file. */
+function readRun(layout: Layout, component: string, onReadError = undefinedUnlessShortage): RunFile | undefined {
   const file = runFileOf(layout, component);
-  const run = maybeReadJson(file) as RunFile | undefined;
+  let run: RunFile | undefined;
+  try {
+    run = JSON.parse(readFileSync(file, 'utf8')) as RunFile;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) onReadError(error);
+  }
   return isCopiedRun(layout.runDir, basename(file), run) ? undefined : (run ?? searchRun(layout, component));
 }
 
+/** Throws if this process lacks the descriptors or memory to find out. Timers use `isKnownToBe` instead. */
 export function stateOf(layout: Layout, component: string): ComponentState {
   const stopped: ComponentState = { component, state: 'stopped', pid: undefined };
   const run = readRun(layout, component);
@@ -94,6 +103,15 @@ export function stateOf(layout: Layout, component: string): ComponentState {
   const pid = run.restarts === true ? childrenOf(run.pid)[0] : run.pid;
   const state = pid === undefined ? 'gone' : processStateOf(pid);
   return state === 'gone' ? stopped : { component, state, pid };
+}
+
+/** True if a component is in this state. False if it is not, or if its state cannot be read. */
+export function isKnownToBe(layout: Layout, component: string, state: RunState): boolean {
+  try {
+    return stateOf(layout, component).state === state;
+  } catch {
+    return false;
+  }
 }
 
 /** Ends the shell that restarts a component, so that the component stays down. */
@@ -228,19 +246,19 @@ export function noteStart(
   logBytes: number,
   restarts?: true,
 ): void {
-  const started = pid === undefined ? undefined : processStartOf(pid);
   const build = layout.programs?.[component] === undefined ? ownBuild() : undefined;
-  const run: RunFile = {
-    pid: pid ?? 0,
-    started: started ?? '',
-    runDir: layout.runDir,
-    logBytes,
-    restarts,
-    build,
-    version: build && version,
-    fileTimes: startFileTimes(layout.config),
-  };
   try {
+    const started = pid === undefined ? undefined : processStartOf(pid);
+    const run: RunFile = {
+      pid: pid ?? 0,
+      started: started ?? '',
+      runDir: layout.runDir,
+      logBytes,
+      restarts,
+      build,
+      version: build && version,
+      fileTimes: startFileTimes(layout.config),
+    };
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
     if (pid !== undefined) process.kill(pid, 'SIGKILL'); // without its record, no command could stop it
@@ -251,11 +269,10 @@ export function noteStart(
 /** Records in the run file why a component's process is ending. */
 export function noteEnd(layout: Layout, component: string, why: Partial<RunFile>): void {
   try {
-    writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), ...why }), {
-      isDurable: false,
-    });
+    const run = readRun(layout, component, undefinedIfMissing);
+    writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...run, ...why }), { isDurable: false });
   } catch {
-    // ignore a full disk: the process must still end, even if `kuorum status` then cannot show why
+    // ignore a full or failing disk: the process must still end, even if `kuorum status` then cannot show why
   }
 }
 

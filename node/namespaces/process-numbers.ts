@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync } from 'node:fs';
+import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 
 export interface ProcessNumbers {
   readonly pid: number;
@@ -21,7 +22,8 @@ export function childOf(parent: number, own: number): number | undefined {
     let text: string;
     try {
       text = readFileSync(`/proc/${name}/status`, 'latin1');
-    } catch {
+    } catch (error) {
+      undefinedUnlessShortage(error);
       continue; // the process has just ended
     }
     const numbers = numbersIn(text);

@@ -3,7 +3,7 @@ import type { EtcdMember } from '../../../store/etcd/member/member.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from '../../state/layout/layout.ts';
 import { latestLayout } from '../../state/layout/state.ts';
 import { machineWith } from '../../processes/other-machines.ts';
-import { stateOf } from '../../processes/processes.ts';
+import { isKnownToBe } from '../../processes/processes.ts';
 
 /** The fraction of a Lease's duration after which a disconnected holder is assumed to have stopped working. */
 const silentShare = 0.7;
@@ -69,6 +69,6 @@ export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMem
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
     member: member ? { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) } : noMember,
     // we cannot see the processes of another machine, so only missing heartbeats show that a replica there has died
-    hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
+    hasEnded: (name) => machineWith(latest(), name) === undefined && isKnownToBe(layout, name, 'stopped'),
   });
 }
