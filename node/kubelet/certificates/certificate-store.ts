@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { CertificatePair } from './request-certificate.ts';
@@ -49,9 +50,15 @@ export interface Lifetime {
   readonly untilMs: number;
 }
 
-export function lifetimeOf({ cert }: CertificatePair): Lifetime {
-  const { validFrom, validTo } = new X509Certificate(cert);
-  return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) };
+/** A pair that TLS cannot use counts as expired, so that the kubelet replaces it. */
+export function lifetimeOf({ cert, key }: CertificatePair): Lifetime {
+  try {
+    createSecureContext({ cert, key });
+    const { validFrom, validTo } = new X509Certificate(cert);
+    return { fromMs: Date.parse(validFrom) || 0, untilMs: Date.parse(validTo) || 0 };
+  } catch {
+    return { fromMs: 0, untilMs: 0 };
+  }
 }
 
 const renewedAfterMin = 0.7;

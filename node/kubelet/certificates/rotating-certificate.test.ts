@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
@@ -6,7 +7,7 @@ import { jumpingClock } from '../../../base/testing/jumping-clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
 import { eventually } from '../../../testing/eventually.ts';
-import { CertificateStore } from './certificate-store.ts';
+import { CertificateStore, lifetimeOf } from './certificate-store.ts';
 import { RotatingCertificate } from './rotating-certificate.ts';
 
 for (const seed of [1, 2, 3]) {
@@ -48,4 +49,19 @@ void t.test('a stored serving certificate is used only if it has all names of th
   t.ok(await isUsedFor(...subject.names));
   t.notOk(await isUsedFor('n1', '192.0.2.2'));
   t.notOk(await isUsedFor('n2', '192.0.2.1'));
+});
+
+void t.test('a damaged certificate or key counts as expired, so that the kubelet asks for a new one', async (t) => {
+  const store = new CertificateStore(t.testdir(), 'kubelet-client');
+  const { cert, key } = await createCa('n1', 1);
+  const lines = (cert + key).trimEnd().split('\n');
+  const withoutOneLine = lines.map((_, i) => lines.toSpliced(i, 1).join('\n'));
+  const need = { nodeName: 'n1', use: 'client' } as const;
+  for (const text of [...withoutOneLine, cert + (await createCa('other', 1)).key]) {
+    writeFileSync(store.currentPath, text);
+    const initial = await store.read(); // the kubeconfig names the stored file, too
+    const options = { store, need, initial, clock: systemClock, log: silentLog, chance: 0 };
+    t.equal((await RotatingCertificate.open(options)).pair, undefined);
+    if (initial !== undefined) t.equal(lifetimeOf(initial).untilMs, 0);
+  }
 });
