@@ -1,6 +1,7 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeWhole } from '../../base/files/write-whole.ts';
+import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 import { hexOf } from './digest.ts';
 import { parseDescription, type ImageDescription } from './manifest.ts';
 
@@ -21,8 +22,8 @@ export class ConfigStore {
     try {
       const bytes = await readFile(this.fileOf(id));
       return { bytes, description: parseDescription(bytes, { isStored: true }) };
-    } catch {
-      return undefined;
+    } catch (error) {
+      return undefinedUnlessShortage(error);
     }
   }
 

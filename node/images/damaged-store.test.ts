@@ -1,4 +1,5 @@
-import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import fs, { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import t, { type Test } from 'tap';
 import { ImageStore } from './image-store.ts';
@@ -70,6 +71,26 @@ void t.test('a missing, empty, cut or private part affects only its image, and a
   }
   t.equal(await readFile(join(image.layers[2]!, 'link'), 'utf8'), 'base');
   t.strictSame(await undeclaredIn(image.layers[1]!), new Set(['etc']));
+});
+
+void t.test('a lack of descriptors is an error, not damage, and a prune then loses no layer', async (t) => {
+  const { store, parts } = await filledStore(await memoryFolder(t));
+  await store.release('container');
+  const before = await store.list();
+  const read = fs.readFile;
+  const readWith = (reader: unknown): void => {
+    Object.assign(fs, { readFile: reader });
+    syncBuiltinESMExports();
+  };
+  t.teardown(() => readWith(read));
+  const shortage = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+  for (const part of parts.filter((each) => !/^(names|uses)|files$/.test(each))) {
+    readWith((path: string, as: 'utf8') => (path.endsWith(part) ? Promise.reject(shortage) : read(path, as)));
+    await t.rejects(store.damaged(), /too many open files/, part);
+    await store.prune().catch(() => {});
+    readWith(read);
+    t.strictSame(await store.list(), before, part);
+  }
 });
 
 void t.test('prune and a repair keep the files that a container of a damaged image runs on', async (t) => {

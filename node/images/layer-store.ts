@@ -8,6 +8,7 @@ import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import { objectIn } from '../../base/json-object.ts';
+import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
@@ -102,7 +103,8 @@ export class LayerStore {
 
   /** Returns undefined if layer.json is absent or damaged. */
   async #factsOf(diffId: string): Promise<LayerFacts | undefined> {
-    return objectIn(await readFile(this.#factsFileOf(diffId), 'utf8').catch(() => '')) as LayerFacts | undefined;
+    const text = await readFile(this.#factsFileOf(diffId), 'utf8').catch(undefinedUnlessShortage);
+    return objectIn(text ?? '') as LayerFacts | undefined;
   }
 
   async #isChanged(diffId: string, { mode }: LayerFacts): Promise<boolean> {
@@ -115,7 +117,7 @@ export class LayerStore {
     const [facts, state, undeclared] = await Promise.all([
       this.#factsOf(diffId),
       stateOf(files),
-      undeclaredIn(files).catch(() => undefined),
+      undeclaredIn(files).catch(undefinedUnlessShortage),
     ]);
     if (facts === undefined) return this.#factsFileOf(diffId);
     const hadFiles = facts.hasFiles ?? facts.sizeBytes >= fileBytesMin;
