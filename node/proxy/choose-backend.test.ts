@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { silentLog } from '../../base/log.ts';
-import { chooseBackend } from './choose-backend.ts';
+import { chooseBackend, removeRules } from './choose-backend.ts';
 import { refusedVariable } from './nftables/nft.ts';
 
 /** Syncs twice, and returns the warnings. Without IP families, the backend changes nothing on this machine. */
@@ -39,6 +39,7 @@ function withMockPrograms(t: Test, refused: string) {
   const log = { ...silentLog, warn: (_: object, text: string) => warnings.push(text) };
   const backend = chooseBackend({ families: refused === 'nft' ? ['IPv4'] : [], podCidrs: [], log });
   return {
+    folder,
     warnings,
     write: () => backend.write([], { services: [], view: { podCidrs: [] } } as never),
     failWith: (error: string) => writeFileSync(join(folder, 'error'), error),
@@ -67,4 +68,12 @@ void t.test('the proxy keeps trying to remove old iptables rules while it cannot
   failWith('Failed to initialize nft: Protocol not supported');
   for (let i = 0; i < 2; i++) await write();
   t.equal(saves(), 2 + 2, 'a kernel without iptables has no rules, so the attempts end');
+});
+
+void t.test('removeRules also removes the routes of a killed userspace proxy', async (t) => {
+  const { folder } = withMockPrograms(t, '');
+  const ip = 'if [ "$1" = route ]; then echo local 10.96.0.7 scope host; else cat >"${0%/*}/input"; fi';
+  writeFileSync(join(folder, 'ip'), `#!/bin/sh\n${ip}\n`, { mode: 0o755 });
+  await removeRules(silentLog);
+  t.equal(readFileSync(join(folder, 'input'), 'utf8'), 'route delete local 10.96.0.7/32 dev lo proto 77\n');
 });

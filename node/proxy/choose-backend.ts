@@ -1,6 +1,7 @@
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { Forwarder } from './forwarder.ts';
+import { isInstalled } from '../../base/system/programs.ts';
+import { Forwarder, routeExactly } from './forwarder.ts';
 import { servicesFrame } from './iptables/iptables-rules.ts';
 import { IptablesServices } from './iptables/iptables-services.ts';
 import { removeIptablesRules } from './iptables/iptables-tables.ts';
@@ -110,8 +111,9 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
 /** Removes the rules of an earlier proxy that ran in iptables mode. */
 const removeOldRules = (): Promise<void> => removeIptablesRules(servicesFrame, policiesFrame);
 
-/** Removes the rules of all proxies in this network namespace. */
+/** Removes the rules and routes of all proxies in this network namespace. */
 export async function removeRules(log: Log): Promise<void> {
   await removeNftRules(log);
   await removeOldRules();
+  if (isInstalled('ip')) await routeExactly(new Set());
 }

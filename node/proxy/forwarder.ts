@@ -27,7 +27,7 @@ const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
 
 /** Ensures that exactly these addresses have one of our routes, whichever process added the present ones. */
-async function routeExactly(hosts: ReadonlySet<string>): Promise<void> {
+export async function routeExactly(hosts: ReadonlySet<string>): Promise<void> {
   const listed = await runRulesProgram('ip', `route show table all dev lo proto ${routeProtocol}`.split(' '));
   const present = new Set(listed.match(/(?<=^local )\S+/gm));
   const lines = [
