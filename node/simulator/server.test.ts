@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -189,4 +190,17 @@ void t.test('a pod gets an address of each family, and keeps both across a resta
   await runtime.restart();
   t.match(await ips(first), wanted);
   t.hasStrict(await ips(await run('b')), { ip: '10.9.1.3', additionalIps: [{ ip: 'fd00:9:1::3' }] });
+});
+
+const needsProc = { skip: process.platform !== 'linux' && 'needs Linux' };
+
+void t.test('the socket lies in the data folder even if its path is long', needsProc, async (t) => {
+  const dataDir = join(t.testdir(), 'long'.repeat(30));
+  const server = await startEmbeddedRuntime({ dataDir, log: silentLog });
+  const client = createCriClient(server.endpoint);
+  await t.resolves(client.call('Version', {}));
+  t.ok(existsSync(join(dataDir, 'runtime.sock')), 'so deleting the folder also cleans up after a kill');
+  client.close();
+  await server.close();
+  t.notOk(existsSync(join(dataDir, 'runtime.sock')));
 });

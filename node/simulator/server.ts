@@ -1,8 +1,9 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { socketPathFor } from '../../base/net/socket-path.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
 import { criServices } from './cri-services.ts';
 import { EmbeddedRuntime } from './embedded-runtime.ts';
@@ -17,7 +18,7 @@ export interface EmbeddedRuntimeServerOptions {
 }
 
 export interface EmbeddedRuntimeServer {
-  /** `unix:///…/runtime.sock` */
+  /** `unix:///…/runtime.sock`, for clients in this process */
   readonly endpoint: string;
   /** returns true if there is a sandbox or container with this id */
   has(id: string): boolean;
@@ -26,18 +27,30 @@ export interface EmbeddedRuntimeServer {
   close(): Promise<void>;
 }
 
+/**
+ * Returns a path for the socket that is short enough for the kernel, and valid until `release`. If possible, the socket
+ * stays in `folder`, because nothing would delete it from the temporary folder after a kill.
+ */
+async function socketPlaceIn(folder: string): Promise<{ readonly path: string; release(): Promise<void> }> {
+  const inFolder = join(folder, 'runtime.sock');
+  const path = socketPathFor(inFolder);
+  if (path === inFolder || !hasProc) return { path, release: () => Promise.resolve() };
+  const opened = await open(folder, 'r');
+  return { path: `/proc/self/fd/${opened.fd}/runtime.sock`, release: () => opened.close() };
+}
+
 /** Serves CRI v1 on a unix socket, with simulated containers. */
 export async function startEmbeddedRuntime(options: EmbeddedRuntimeServerOptions): Promise<EmbeddedRuntimeServer> {
   await mkdir(options.dataDir, { recursive: true, mode: 0o700 });
-  const socketPath = socketPathFor(join(options.dataDir, 'runtime.sock'));
   const runtime = await EmbeddedRuntime.open({
     statePath: join(options.dataDir, 'runtime-state.json'),
     podCidr: options.podCidr,
     clock: options.clock ?? systemClock,
     log: options.log,
   });
-  await rm(socketPath, { force: true }); // a killed process may have left the socket
-  const endpoint = `unix://${socketPath}`;
+  const socket = await socketPlaceIn(options.dataDir);
+  await rm(socket.path, { force: true }); // a killed process may have left the socket
+  const endpoint = `unix://${socket.path}`;
   const server = await serveGrpc({
     urls: [endpoint],
     methods: criServices(runtime),
@@ -50,7 +63,8 @@ export async function startEmbeddedRuntime(options: EmbeddedRuntimeServerOptions
     async close() {
       await server.close();
       await runtime.close();
-      await rm(socketPath, { force: true });
+      await rm(socket.path, { force: true });
+      await socket.release();
     },
   };
 }
