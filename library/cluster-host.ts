@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { textOrEmpty } from '../base/system/text-or-empty.ts';
 import { UserError } from '../base/user-error.ts';
 import { componentEnvironment, exitMessage } from '../cluster/process.ts';
 import type { Answer, HostCalls, Request, Warning } from './messages.ts';
@@ -17,7 +17,7 @@ const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 const linesRead = 50;
 /** Reads from the log why the cluster exited. The log may be missing: a temporary cluster deletes its folder. */
 function exitReasonIn(logFile: string): string {
-  const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
+  const lines = textOrEmpty(logFile).trimEnd().split('\n');
   return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';
 }
 
@@ -58,7 +58,8 @@ export class ClusterHost {
     const id = ++this.#lastId;
     const answered = new Promise((resolve, reject) => {
       if (!this.#process.connected) return reject(new UserError('the cluster has ended'));
-      this.#process.send({ id, call, args } satisfies Request); // first, because it throws if `args` is not JSON
+      // send first, because it throws if `args` is not JSON. If the write fails, the exit event rejects the call
+      this.#process.send({ id, call, args } satisfies Request, () => {});
       this.#waiting.set(id, { resolve, reject });
       // ref both process and channel: if the process dies, its channel closes before the exit event arrives
       this.#process.ref();

@@ -137,29 +137,55 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
   }
 }
 
+/** Deletes a folder after a failure. A second error must not hide the first. */
+function maybeDelete(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true });
+  } catch {
+    // the folder stays
+  }
+}
+
+/** Returns a new temporary folder with a copy of the logs. Undefined if that fails, as on a full disk. */
+function maybeCopyLogs(logDir: string): string | undefined {
+  let copy: string | undefined;
+  try {
+    copy = mkdtempSync(resolve(tmpdir(), 'kuorum-logs-'));
+    cpSync(logDir, copy, { recursive: true });
+    return copy;
+  } catch {
+    if (copy !== undefined) maybeDelete(copy);
+    return undefined;
+  }
+}
+
 /** Rewrites an error's references to logs, so that they point to files that outlive the cluster. */
 function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unknown {
   const advice = /`kuorum logs ([\w-]+)`/g;
   if (!(error instanceof Error) || !existsSync(logDir)) return error;
   if (!error.message.includes(logDir) && !error.message.match(advice)) return error;
-  const kept = isTemporary ? mkdtempSync(resolve(tmpdir(), 'kuorum-logs-')) : logDir;
-  if (isTemporary) cpSync(logDir, kept, { recursive: true });
+  const kept = isTemporary ? maybeCopyLogs(logDir) : logDir;
+  if (kept === undefined) return error;
   const message = error.message.replaceAll(logDir, () => kept).replace(advice, (_, name) => join(kept, `${name}.log`));
   return error instanceof UserError ? new UserError(message) : new Error(message);
 }
 
 /** Creates the cluster's folder, by default a temporary one, and starts its process. */
 function startHost(folder: string | undefined): { dataDir: string; logDir: string; host: ClusterHost } {
+  let dataDir = folder;
   try {
-    const dataDir = folder ?? mkdtempSync(resolve(tmpdir(), 'kuorum-'));
+    dataDir ??= mkdtempSync(resolve(tmpdir(), 'kuorum-'));
     const logDir = join(dataDir, 'logs');
     makeFolderSync(logDir, 0o700);
     const logFile = join(logDir, 'cluster.log');
     const log = openSync(logFile, 'a', 0o600);
-    const host = new ClusterHost(log, logFile);
-    closeSync(log);
-    return { dataDir, logDir, host };
+    try {
+      return { dataDir, logDir, host: new ClusterHost(log, logFile) };
+    } finally {
+      closeSync(log);
+    }
   } catch (cause) {
+    if (folder === undefined && dataDir !== undefined) maybeDelete(dataDir);
     throw new UserError(readableErrorText(cause), 1, { cause });
   }
 }
