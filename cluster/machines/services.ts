@@ -16,7 +16,7 @@ import { handshakeTimeoutMs } from '../link/port.ts';
 import { checked, isKey } from '../link/shapes.ts';
 import { servePool } from '../link/stream-pool.ts';
 import { portOwner } from '../processes/port-owner.ts';
-import { stateOf } from '../processes/processes.ts';
+import { isKnownToBe, stateOf } from '../processes/processes.ts';
 import { runtimeOf } from '../processes/runtime/choose-runtime.ts';
 import { ownReport } from '../members/status/machine-report.ts';
 import { admit, offer, probe, type Host } from './admission.ts';
@@ -38,7 +38,7 @@ function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);
   if (node === undefined) return undefined;
   if (runtimeOf(node)?.endpoint !== 'oci') return simulatedSocket(layout);
-  return socketIn(layout.runDir, stateOf(layout, name).state === 'running' ? name : 'nodes');
+  return socketIn(layout.runDir, isKnownToBe(layout, name, 'running') ? name : 'nodes');
 }
 
 export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map<string, Service> {
