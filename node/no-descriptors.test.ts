@@ -2,16 +2,18 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-/** Runs `code` in a process that has no free file descriptor. */
-function runStarved(code: string) {
-  const program = `
+/** Runs `setup`, and then `code` when the process has no free file descriptor. */
+function runStarved(code: string, setup = '') {
+  const program = `${setup}
 const { runRulesProgram } = require('../base/system/run-rules-program.ts');
 const { waitForFile } = require('./runtime/container/appearing-file.ts');
 const { NetworkDialer } = require('./runtime/pod/network-dialer.ts');
 const { runProgram } = require('./runtime/run-program.ts');
 const { mkdirSync, openSync, writeSync } = require('node:fs');
+setTimeout(() => { // wait until tsx has closed its socket
 try { for (;;) openSync('/dev/null'); } catch {}
-${code}`;
+${code}
+}, 100);`;
   const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '--import', 'tsx', '-e', program];
   const env = { ...process.env, TSX_DISABLE_CACHE: '1' }; // writing the cache would free descriptors later
   return spawnSync('sh', limited, { cwd: fileURLToPath(new URL('.', import.meta.url)), env, encoding: 'utf8' });
@@ -32,4 +34,25 @@ waitForFile(${folder}, ['exit']).then((name) => writeSync(1, name));
 mkdirSync(${folder} + '/exit');`);
   t.equal(status, 0, stderr);
   t.equal(stdout, 'exit');
+});
+
+void t.test('readers of optional files reject if no descriptor is free, and do not report "absent"', async (t) => {
+  const folder = JSON.stringify(t.testdir({ '0.log': 'text', volumes: { 0: {} } }));
+  const readers = {
+    './kubelet/containers/dns-config.ts': 'hostResolver()',
+    './kubelet/containers/hosts-file.ts': "hostsFile({ spec: { hostNetwork: true } }, [], '')",
+    './kubelet/stats/machine-usage.ts': 'readMachineUsage()',
+    './kubelet/stats/folder-usage.ts': `folderUsage(${folder})`,
+    './kubelet/cgroups/cgroup-roots.ts': 'cgroupRoots()',
+    './runtime/pod/start-reaper.ts': 'isReaperThere(process.pid)',
+    './runtime/container/image-volumes.ts': `removeImageVolumes({ folder: ${folder} })`,
+    './runtime/hiding/path-rules.ts': `PathRules.of({ homes: [${folder}], hidden: [], shown: [] })`,
+  };
+  const files = JSON.stringify(Object.keys(readers));
+  const calls = Object.values(readers).map((call) => `all.${call}.then(() => 'resolved', (error) => error.code)`);
+  const { stdout, stderr } = runStarved(
+    `Promise.all([${calls.join(', ')}]).then((codes) => writeSync(1, JSON.stringify(codes)));`,
+    `const all = Object.assign({}, ...${files}.map((file) => require(file)));`,
+  );
+  t.equal(stdout, JSON.stringify(calls.map(() => 'EMFILE')), stderr);
 });

@@ -46,6 +46,11 @@ const rules: readonly Rule[] = [
     what: 'each call leaks a reference on a long-lived signal; use linkedAbort',
     except: (file) => !isShipped(file),
   },
+  {
+    pattern: /\b(readFile|readdir)\(.*\)\.catch\(\(\) => (''|\[\]|undefined)\)/,
+    what: 'takes a lack of file descriptors for a missing file; use base/system/read-or-empty.ts',
+    except: (file) => !isShipped(file),
+  },
   { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {

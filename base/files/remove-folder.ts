@@ -1,4 +1,5 @@
 import { readdir, rm, rmdir, unlink } from 'node:fs/promises';
+import { undefinedUnlessShortage } from '../system/shortage.ts';
 
 const unlinksMax = 64;
 
@@ -10,7 +11,7 @@ export async function removeFolder(folder: string | Buffer): Promise<void> {
   // `rmdir` fails with other codes for a symlink or a mount point, whose files must stay
   const code = await rmdir(folder).catch((error: unknown) => (error as NodeJS.ErrnoException).code);
   // names are bytes, because they need not be valid UTF-8
-  const names = code === 'ENOTEMPTY' ? await readdir(folder, 'buffer').catch(() => []) : [];
+  const names = code === 'ENOTEMPTY' ? ((await readdir(folder, 'buffer').catch(undefinedUnlessShortage)) ?? []) : [];
   const prefix = Buffer.concat([Buffer.from(folder), Buffer.from('/')]);
   let failure: Error | undefined;
   for (let i = 0; i < names.length; i += unlinksMax) {

@@ -1,5 +1,6 @@
 import { access, constants, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { readTextOrEmpty } from './read-or-empty.ts';
 
 /** The cgroup mount points: one per controller for cgroups v1, and a single one for v2. A system can have both. */
 export interface CgroupMounts {
@@ -50,7 +51,7 @@ const canWrite = (path: string): Promise<boolean> =>
 /** Enables the controllers for the children of a cgroup. Resolves with the names of the enabled controllers. */
 async function delegatedIn(folder: string): Promise<string[]> {
   const names = async (file: string): Promise<string[]> =>
-    (await readFile(join(folder, file), 'utf8').catch(() => '')).trim().split(/\s+/).filter(Boolean);
+    (await readTextOrEmpty(join(folder, file))).trim().split(/\s+/).filter(Boolean);
   for (const name of await names('cgroup.controllers')) {
     await writeFile(join(folder, 'cgroup.subtree_control'), `+${name}`).catch(() => {}); // some cannot be enabled
   }

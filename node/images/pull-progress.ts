@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
+import { readNamesOrEmpty } from '../../base/system/read-or-empty.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { untouchedMs } from './lease.ts';
 
@@ -62,7 +63,7 @@ export class ProgressReport {
 /** Returns the pulls that any process is currently running for this image store. */
 export async function pullsUnderWay(imagesFolder: string): Promise<PullProgress[]> {
   const folder = folderIn(imagesFolder);
-  const files = (await readdir(folder).catch(() => [])).filter((file) => file.endsWith('.json'));
+  const files = (await readNamesOrEmpty(folder)).filter((file) => file.endsWith('.json'));
   const found = await Promise.all(
     files.map(async (file) => {
       const path = join(folder, file);

@@ -1,8 +1,9 @@
-import { access, chmod, constants, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
+import { access, chmod, constants, mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
+import { readNamesOrEmpty } from '../../base/system/read-or-empty.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './containers/container-config.ts';
@@ -54,7 +55,7 @@ export class PodFiles {
   /** Removes the termination message and the log of one run of a container, including its rotated files. */
   async removeRun(pod: Pod, container: string, attempt: number): Promise<void> {
     const log = join(this.logDir(pod), logPathOf(container, attempt));
-    const names = await readdir(dirname(log)).catch(() => []);
+    const names = await readNamesOrEmpty(dirname(log));
     const logs = names.map((name) => join(dirname(log), name)).filter((path) => path.startsWith(log));
     const message = this.#messagePath(pod.metadata?.uid ?? '', container, attempt);
     for (const path of [...logs, message]) await rm(path, { force: true });
@@ -165,15 +166,15 @@ export class PodFiles {
 
   /** Derives a pod's metadata from its log folder's name, for pods that were deleted while the kubelet was down. */
   async #podOfLogs(uid: string): Promise<Pod | undefined> {
-    const names = await readdir(join(this.#dataDir, 'logs', 'pods')).catch(() => []);
+    const names = await readNamesOrEmpty(join(this.#dataDir, 'logs', 'pods'));
     const [namespace, name] = names.find((each) => each.endsWith(`_${uid}`))?.split('_') ?? [];
     return name === undefined ? undefined : { metadata: { namespace, name, uid } };
   }
 
   /** Returns the uids of all pods with a folder or with logs here. */
   async uids(): Promise<string[]> {
-    const folders = await readdir(join(this.#dataDir, 'pods')).catch(() => []);
-    const logs = await readdir(join(this.#dataDir, 'logs', 'pods')).catch(() => []);
+    const folders = await readNamesOrEmpty(join(this.#dataDir, 'pods'));
+    const logs = await readNamesOrEmpty(join(this.#dataDir, 'logs', 'pods'));
     return [...folders, ...logs.flatMap((name) => /^[^_]+_[^_]+_([\w-]+)$/.exec(name)?.[1] ?? [])];
   }
 }

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { CertificatePair } from './request-certificate.ts';
@@ -24,7 +25,7 @@ export class CertificateStore {
 
   /** Returns undefined if there is no readable certificate. */
   async read(): Promise<CertificatePair | undefined> {
-    const text = await readFile(this.currentPath, 'utf8').catch(() => '');
+    const text = await readTextOrEmpty(this.currentPath);
     const blocks = text.match(pemBlocks) ?? [];
     const cert = blocks.filter((block) => block.includes('BEGIN CERTIFICATE')).join('');
     const key = blocks.find((block) => block.includes('PRIVATE KEY'));

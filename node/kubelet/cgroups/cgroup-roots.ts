@@ -1,14 +1,12 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { cgroupMountsIn, findCgroupParent, ownCgroupIn } from '../../../base/system/cgroup-mounts.ts';
 import type { CgroupRoots } from './pod-cgroups.ts';
 
-const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
-
 /** Finds the folders under which the kubelet creates cgroups. Kuorum's container runtime uses the same folders. */
 export async function cgroupRoots(): Promise<CgroupRoots> {
-  const mounts = cgroupMountsIn(await textOf('/proc/self/mountinfo'));
-  const { base, controllers } = await findCgroupParent(mounts, ownCgroupIn(await textOf('/proc/self/cgroup')));
+  const mounts = cgroupMountsIn(await readTextOrEmpty('/proc/self/mountinfo'));
+  const { base, controllers } = await findCgroupParent(mounts, ownCgroupIn(await readTextOrEmpty('/proc/self/cgroup')));
   const isUnified = mounts.controllers.size === 0;
   if (base === undefined) return { isUnified, folders: new Map(), all: [] };
   const unified = mounts.unified === undefined ? [] : [join(mounts.unified, base)];

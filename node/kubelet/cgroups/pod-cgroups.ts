@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { readEntriesOrEmpty, readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { limitFiles, podCgroupLimits, sharesOf, type CgroupLimits } from './cgroup-limits.ts';
@@ -42,8 +43,8 @@ export interface PodCgroupsOptions {
 const controllers = ['cpu', 'memory', 'pids'] as const;
 
 async function removeTree(folder: string): Promise<void> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-  for (const entry of entries) if (entry.isDirectory()) await removeTree(join(folder, entry.name));
+  for (const entry of await readEntriesOrEmpty(folder))
+    if (entry.isDirectory()) await removeTree(join(folder, entry.name));
   await rmdir(folder).catch(undefinedIfMissing);
 }
 
@@ -145,7 +146,7 @@ export class PodCgroups {
   async #enable(controller: string, root: string, path: string): Promise<void> {
     if (path !== '/' && path !== '.') await this.#enable(controller, root, dirname(path));
     const file = join(root, path, 'cgroup.subtree_control');
-    const enabled = await readFile(file, 'utf8').catch(() => '');
+    const enabled = await readTextOrEmpty(file);
     if (!enabled.split(/\s+/).includes(controller)) await writeFile(file, `+${controller}`).catch(() => {});
   }
 }

@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { isLoopback } from '../../../base/net/ip-address.ts';
 import { mergedOptions, parseResolvConf, type Resolver } from '../../../base/net/resolv-conf.ts';
 
@@ -22,7 +22,7 @@ const systemdFile = '/run/systemd/resolve/resolv.conf';
 
 /** Reads the machine's resolv.conf. If it has only loopback nameservers, prefers systemd-resolved's upstream file. */
 export async function hostResolver(): Promise<Resolver> {
-  const read = async (path: string): Promise<Resolver> => parseResolvConf(await readFile(path, 'utf8').catch(() => ''));
+  const read = async (path: string): Promise<Resolver> => parseResolvConf(await readTextOrEmpty(path));
   const own = await read(hostFile);
   if (!own.servers.every(isLoopback)) return own;
   const behind = await read(systemdFile);

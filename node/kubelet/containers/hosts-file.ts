@@ -1,5 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { hostnameOf } from './sandbox-config.ts';
 
 const ofLoopback = [
@@ -24,7 +24,7 @@ function aliasLines({ spec }: Pod): string[] {
 /** Returns the text of a pod's /etc/hosts. Programs read its first line to see that Kubernetes manages the file. */
 export async function hostsFile(pod: Pod, podIps: readonly string[], domain: string): Promise<string> {
   if (pod.spec?.hostNetwork) {
-    const ofNode = await readFile('/etc/hosts', 'utf8').catch(() => '');
+    const ofNode = await readTextOrEmpty('/etc/hosts');
     const aliases = aliasLines(pod).map((line) => `${line}\n`);
     return `# Kubernetes-managed hosts file (host network).\n${ofNode}${aliases.join('')}`;
   }

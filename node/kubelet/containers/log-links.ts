@@ -1,5 +1,6 @@
-import { mkdir, readdir, rm, stat, symlink } from 'node:fs/promises';
+import { mkdir, rm, stat, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../../cri/types.ts';
 
 /**
@@ -28,7 +29,7 @@ export class LogLinks {
 
   /** Removes the links of logs that are gone. */
   async prune(): Promise<void> {
-    for (const name of await readdir(this.#links).catch(() => [])) {
+    for (const name of await readNamesOrEmpty(this.#links)) {
       const link = join(this.#links, name);
       await stat(link).catch(() => rm(link, { force: true }).catch(() => {}));
     }

@@ -4,6 +4,7 @@ import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
+import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { folderUsage } from '../stats/folder-usage.ts';
 import { keptMs, planRetention, type KeptLogs } from './plan-retention.ts';
@@ -56,7 +57,7 @@ export class DeletedLogs {
   /** Moves a deleted pod's log folder into the folder of kept logs. Does nothing if the pod has no logs. */
   async keep({ metadata }: Pod, logDir: string): Promise<void> {
     const { namespace, name, uid = '', labels, ownerReferences } = metadata ?? {};
-    const containers = await readdir(logDir).catch(() => []);
+    const containers = await readNamesOrEmpty(logDir);
     if (containers.length === 0) return;
     const facts = { namespace, name, uid, labels, ownerReferences };
     const pod: DeletedPod = { metadata: facts, deletedAt: rfc3339(this.#clock.nowMs()), containers };
@@ -77,7 +78,7 @@ export class DeletedLogs {
   }
 
   async list(): Promise<DeletedPod[]> {
-    const uids = await readdir(this.#root).catch(() => []);
+    const uids = await readNamesOrEmpty(this.#root);
     const found = uids.map((uid) => this.#read(uid));
     return found.filter((pod) => pod !== undefined);
   }
@@ -102,7 +103,7 @@ export class DeletedLogs {
   /** Removes old logs, and runs again when the next ones expire. */
   async #removeOld(): Promise<void> {
     const kept: KeptLogs[] = [];
-    for (const uid of await readdir(this.#root).catch(() => [])) {
+    for (const uid of await readNamesOrEmpty(this.#root)) {
       const folder = join(this.#root, uid);
       kept.push(this.#kept.get(folder) ?? (await keptLogsIn(folder)));
     }

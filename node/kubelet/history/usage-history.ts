@@ -4,6 +4,7 @@ import { usageRanges, type UsageRange, type UsageSelection } from '../../../api/
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { UsageRing } from './usage-ring.ts';
@@ -181,7 +182,7 @@ export class UsageHistory {
   }
 
   async #load(): Promise<void> {
-    const bytes = await readFile(this.#options.path).catch(() => undefined);
+    const bytes = await readFile(this.#options.path).catch(undefinedIfMissing);
     if (bytes === undefined) return;
     const saved = deserialize(bytes) as {
       formatVersion: number;

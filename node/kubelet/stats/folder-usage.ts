@@ -1,5 +1,6 @@
-import { lstat, readdir, statfs } from 'node:fs/promises';
+import { lstat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { FsStats } from './summary-types.ts';
 
 export interface FolderUsage {
@@ -21,7 +22,7 @@ async function usageOn(path: string, device: number | undefined, seen: Set<numbe
   }
   let total: FolderUsage = { bytes: found.blocks * bytesPerBlock, files: 1 };
   if (!found.isDirectory()) return total;
-  for (const name of await readdir(path).catch(() => [])) {
+  for (const name of await readNamesOrEmpty(path)) {
     total = sum([total, await usageOn(join(path, name), found.dev, seen)]);
   }
   return total;

@@ -1,5 +1,5 @@
 /** Reads the machine's resource usage from /proc. */
-import { readFile } from 'node:fs/promises';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { InterfaceStats } from './summary-types.ts';
 
 export interface MachineUsage {
@@ -60,12 +60,9 @@ export function interfacesIn(text: string): InterfaceStats[] {
   });
 }
 
-/** Returns '' if the system has no such file. */
-const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
-
 export async function readMachineUsage(): Promise<MachineUsage> {
   const paths = ['stat', 'meminfo', 'net/dev', 'loadavg', 'sys/kernel/pid_max', 'sys/kernel/threads-max'];
-  const texts = await Promise.all(paths.map((path) => textOf(`/proc/${path}`)));
+  const texts = await Promise.all(paths.map((path) => readTextOrEmpty(`/proc/${path}`)));
   const [stat = '', meminfo = '', devices = '', load = '', pidMax = '', threadsMax = ''] = texts;
   return {
     cpuNanoseconds: cpuNanosecondsIn(stat),

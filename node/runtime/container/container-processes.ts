@@ -1,5 +1,6 @@
-import { readFile, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { sleep } from '../../../base/clock.ts';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 
 export const allPids = async (): Promise<number[]> =>
   (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
@@ -20,7 +21,7 @@ export async function killRemainingProcesses(containerId: string): Promise<void>
   for (let round = 0; round < killRoundsMax; round++) {
     let killed = 0;
     for (const pid of await allPids()) {
-      const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+      const mounts = await readTextOrEmpty(`/proc/${pid}/mountinfo`);
       if (isRootedIn(containerId, mounts) && killIfThere(pid)) killed++;
     }
     if (killed === 0) return;

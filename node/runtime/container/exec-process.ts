@@ -102,8 +102,10 @@ export class ExecProcess {
   async #exit(): Promise<number> {
     try {
       const [code] = (await once(this.#child, 'exit')) as [number | null];
-      const problem = await loggedError(join(this.#folder, `${this.#name}.log`));
-      if (problem !== undefined && notStartedCodes.includes(code ?? 255)) throw new Error(problem);
+      if (notStartedCodes.includes(code ?? 255)) {
+        const problem = await loggedError(join(this.#folder, `${this.#name}.log`));
+        if (problem !== undefined) throw new Error(problem);
+      }
       return code ?? 137;
     } finally {
       for (const ending of ['json', 'pid', 'log', 'tty']) {

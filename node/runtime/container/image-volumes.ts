@@ -1,5 +1,6 @@
-import { mkdir, readdir, stat } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Mount } from '../../cri/types.ts';
 import { pathInRoot } from '../bundle/path-in-root.ts';
@@ -42,7 +43,7 @@ export async function withImageVolume(
 }
 
 export async function removeImageVolumes({ containerId, folder, images }: ImageVolumeOptions): Promise<void> {
-  for (const index of await readdir(join(folder, folderName)).catch(() => [])) {
+  for (const index of await readNamesOrEmpty(join(folder, folderName))) {
     await unmount(join(folder, folderName, index));
     await images.release(ownerOf(containerId, index));
   }

@@ -6,6 +6,7 @@ import { linkedAbort } from '../../../base/abort.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
+import { undefinedUnlessShortage } from '../../../base/system/shortage.ts';
 import { runProgram } from '../run-program.ts';
 import { waitForFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
@@ -179,7 +180,8 @@ async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
   try {
     return { code: Number(await readFile(path, 'utf8')), atMs: (await stat(path)).mtimeMs, isLost: false };
-  } catch {
+  } catch (error) {
+    undefinedUnlessShortage(error);
     return { code: killedCode, isLost: true };
   }
 }

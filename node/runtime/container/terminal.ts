@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { sleep } from '../../../base/clock.ts';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -32,7 +32,7 @@ const nameAttempts = 250;
 /** Waits for the terminal's device path, because a client may request a resize before the terminal exists. */
 export async function terminalNameIn(file: string): Promise<string | undefined> {
   for (let attempt = 0; attempt < nameAttempts; attempt++) {
-    const text = await readFile(file, 'utf8').catch(() => '');
+    const text = await readTextOrEmpty(file);
     if (text.endsWith('\n')) return text.trim();
     await sleep(20);
   }

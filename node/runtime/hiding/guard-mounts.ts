@@ -10,9 +10,10 @@
 import type { Stats } from 'node:fs';
 import { access, chmod, constants, mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
+import { readEntriesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { Mount } from '../../cri/types.ts';
 import { isAtOrBelow, isBelow, mountsIn } from '../../namespaces/machine-mounts.ts';
-import { entriesOf, type PathRules } from './path-rules.ts';
+import type { PathRules } from './path-rules.ts';
 
 /**
  * True if the path is on a read-only mount. The container's mount must then be marked read-only too, or crun and newer
@@ -47,7 +48,7 @@ async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Pr
 async function coverBoundariesIn({ hostPath }: Mount, { paths }: PathRules): Promise<string[]> {
   const homes = paths.homes.filter((home) => isAtOrBelow(home, hostPath));
   const entries = await Promise.all(
-    homes.map(async (home) => (await entriesOf(home)).map(({ name }) => join(home, name))),
+    homes.map(async (home) => (await readEntriesOrEmpty(home)).map(({ name }) => join(home, name))),
   );
   const all = new Set([...homes, ...entries.flat(), ...paths.hidden, ...paths.shown]);
   return [...all].filter((path) => isAtOrBelow(path, hostPath)).toSorted((a, b) => a.length - b.length);

@@ -1,6 +1,6 @@
-import type { Dirent } from 'node:fs';
-import { readdir, realpath } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { readEntriesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
 /**
@@ -25,11 +25,10 @@ export const hiddenPathsVariable = 'KUORUM_HIDDEN_PATHS';
 const realPath = (path: string): Promise<string> =>
   realpath(path).catch(async () => join(await realPath(dirname(resolve(path))), basename(resolve(path))));
 
-export const entriesOf = (folder: string): Promise<Dirent[]> =>
-  readdir(folder, { withFileTypes: true }).catch(() => []);
-
 async function targetsOfLinks(folder: string, prefix: string): Promise<string[]> {
-  const links = (await entriesOf(folder)).filter((entry) => entry.name.startsWith(prefix) && entry.isSymbolicLink());
+  const links = (await readEntriesOrEmpty(folder)).filter(
+    (entry) => entry.name.startsWith(prefix) && entry.isSymbolicLink(),
+  );
   const targets = await Promise.all(links.map(({ name }) => realPath(join(folder, name))));
   // skip targets that must stay visible: those below /dev, such as /dev/null, and `folder` itself or its ancestors
   return targets.filter((path) => !isAtOrBelow(folder, path) && !isBelow(path, '/dev'));

@@ -1,5 +1,6 @@
 import { readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { OciResources } from '../bundle/spec.ts';
 import {
   type CgroupMounts,
@@ -9,9 +10,6 @@ import {
   ownCgroupIn,
 } from '../../../base/system/cgroup-mounts.ts';
 import { type Quantity, type Reading, readCgroup } from './cgroup-reading.ts';
-
-/** Returns '' if the cgroup or the file is gone. */
-const textOf = (...path: string[]): Promise<string> => readFile(join(...path), 'utf8').catch(() => '');
 
 const limited = ['cpu', 'cpuset', 'memory'] as const;
 
@@ -36,7 +34,7 @@ export class Cgroups {
 
   static async ofMachine(): Promise<Cgroups> {
     const mounts = cgroupMountsIn(await readFile('/proc/self/mountinfo', 'utf8'));
-    const ownPath = ownCgroupIn(await textOf('/proc/self/cgroup'));
+    const ownPath = ownCgroupIn(await readTextOrEmpty('/proc/self/cgroup'));
     return new Cgroups(mounts, await findCgroupParent(mounts, ownPath));
   }
 

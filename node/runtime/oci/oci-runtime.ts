@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { OciResources } from '../bundle/spec.ts';
 import { runProgram } from '../run-program.ts';
 
@@ -14,7 +15,7 @@ export interface OciRuntime {
 
 /** The last error that the runtime wrote to its log, without a prefix such as `runc run failed:`. */
 export async function loggedError(path: string): Promise<string | undefined> {
-  const text = await readFile(path, 'utf8').catch(() => '');
+  const text = await readTextOrEmpty(path);
   const messages = text.split('\n').flatMap((line) => {
     try {
       const { level, msg } = JSON.parse(line) as { level?: string; msg?: string };

@@ -1,5 +1,6 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { DnsConfig } from '../../cri/types.ts';
 import type { PodFiles } from '../bundle/container-mounts.ts';
 import { unmount } from '../oci/root-file-system.ts';
@@ -31,10 +32,10 @@ export async function writePodFiles(
   { hostname, dnsConfig, ownIpc }: { hostname: string; dnsConfig: DnsConfig | undefined; ownIpc: boolean },
 ): Promise<void> {
   const files = podFilesIn(folder, ownIpc);
-  const ofMachine = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
   await writeFile(files.hostname, `${hostname}\n`);
-  await writeFile(files.hosts, await ofMachine('/etc/hosts'));
-  const text = dnsConfig && hasSettings(dnsConfig) ? resolvConfOf(dnsConfig) : await ofMachine('/etc/resolv.conf');
+  await writeFile(files.hosts, await readTextOrEmpty('/etc/hosts'));
+  const text =
+    dnsConfig && hasSettings(dnsConfig) ? resolvConfOf(dnsConfig) : await readTextOrEmpty('/etc/resolv.conf');
   await writeFile(files.resolvConf, text);
   if (!ownIpc) return;
   await mkdir(files.shm);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { sysctlNamespace } from '../../../base/system/sysctl-namespace.ts';
 import { ownIds, type IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
@@ -84,7 +85,7 @@ const isNamespace = (path: string): Promise<boolean> =>
   );
 
 export async function removeNamespaces(folder: string): Promise<void> {
-  for (const name of await readdir(folder).catch(() => [])) {
+  for (const name of await readNamesOrEmpty(folder)) {
     const path = join(folder, name);
     if (await isNamespace(path)) await runProgram(['umount', '--lazy', path]);
   }

@@ -1,5 +1,6 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { shiftOwners } from '../oci/shift-owners.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
@@ -39,8 +40,5 @@ export async function startReaper(
   return Number(await readFile(join(bundle, 'pid'), 'utf8'));
 }
 
-export const isReaperThere = (pid: number): Promise<boolean> =>
-  readFile(`/proc/${pid}/cmdline`, 'utf8').then(
-    (text) => text.startsWith('/reaper'),
-    () => false,
-  );
+export const isReaperThere = async (pid: number): Promise<boolean> =>
+  (await readTextOrEmpty(`/proc/${pid}/cmdline`)).startsWith('/reaper');

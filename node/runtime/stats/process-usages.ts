@@ -1,4 +1,5 @@
-import { readFile, readdir, readlink } from 'node:fs/promises';
+import { readlink } from 'node:fs/promises';
+import { readNamesOrEmpty, readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { allPids } from '../container/container-processes.ts';
 
@@ -42,7 +43,7 @@ export class ProcessUsages {
 
   async usageOf(first: number): Promise<ProcessUsage> {
     const pids = await this.pidsOf(first);
-    return usageIn(await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))));
+    return usageIn(await Promise.all(pids.map((pid) => readTextOrEmpty(`/proc/${pid}/stat`))));
   }
 
   async openFilesOf(first: number): Promise<OpenFiles> {
@@ -50,7 +51,7 @@ export class ProcessUsages {
     let sockets = 0;
     for (const pid of await this.pidsOf(first)) {
       const folder = `/proc/${pid}/fd`;
-      for (const fd of await readdir(folder).catch(() => [])) {
+      for (const fd of await readNamesOrEmpty(folder)) {
         files++;
         if ((await readlink(`${folder}/${fd}`).catch(() => '')).startsWith('socket:')) sockets++;
       }

@@ -1,9 +1,10 @@
 import { watch, type FSWatcher } from 'node:fs';
-import { lstat, mkdir, readdir } from 'node:fs/promises';
+import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Node } from '../../../../api/types/core-v1.ts';
 import type { CSINode, CSINodeDriver } from '../../../../api/types/storage-v1.ts';
 import type { Clock } from '../../../../base/clock.ts';
+import { readNamesOrEmpty } from '../../../../base/system/read-or-empty.ts';
 import type { Log } from '../../../../base/log.ts';
 import { ifFound, messageOf } from '../../../../client/api-errors.ts';
 import { csiNodes, nodes } from '../../../../client/resources.ts';
@@ -46,7 +47,7 @@ async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; 
   const sockets = new Map<string, string>();
   const folders = [root];
   for (const folder of folders) {
-    for (const name of await readdir(folder).catch(() => [])) {
+    for (const name of await readNamesOrEmpty(folder)) {
       const path = join(folder, name);
       const found = name.startsWith('.') ? undefined : await lstat(path, { bigint: true }).catch(() => undefined);
       // the stamp includes the mtime, because a new socket often gets the inode of the old one
