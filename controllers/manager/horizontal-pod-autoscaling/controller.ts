@@ -40,7 +40,7 @@ export function horizontalPodAutoscalingController(context: ControllerContext): 
   });
 }
 
-class Autoscalers {
+export class Autoscalers {
   readonly #context: ControllerContext;
   readonly #pods: Lister<Pod>;
   readonly #recorder: EventRecorder;
@@ -77,15 +77,21 @@ class Autoscalers {
     const view = { ...(await this.#observe(key, autoscaler, target)), correct };
     let plan = planAutoscaler(view);
     this.#histories.set(key, plan.history);
+    const observedGeneration = autoscaler.metadata?.generation;
+    let stored = autoscaler;
     if (plan.rescale !== undefined) {
       const { replicas } = plan.rescale;
+      if (replicas === 0) {
+        // Store ScaledToZero first. If that write failed later, the target would look paused and never scale up again.
+        const status = { ...plan.status, observedGeneration };
+        stored = await overwriteStatus(client.resource(horizontalPodAutoscalers), autoscaler, status);
+      }
       const error = await writeScale(client, target, replicas).then(() => undefined, messageOf);
       plan = afterRescale(view, plan, error);
       this.#histories.set(key, plan.history);
       this.#context.log.info({ key, ...plan.rescale, ...(error !== undefined && { error }) }, 'rescaled');
     }
-    const observedGeneration = autoscaler.metadata?.generation;
-    await this.#report(autoscaler, { ...plan, status: { ...plan.status, observedGeneration } });
+    await this.#report(stored, { ...plan, status: { ...plan.status, observedGeneration } });
   }
 
   async #observe(key: string, autoscaler: HorizontalPodAutoscaler, { scale }: TargetScale): Promise<AutoscalerView> {

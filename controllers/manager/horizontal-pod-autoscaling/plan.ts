@@ -104,8 +104,13 @@ class Draft {
   }
 
   plan(desired: number, metrics: MetricStatus[] | undefined, rescaleReason?: string): Plan {
-    const { autoscaler, scale } = this.#view;
+    const { autoscaler, scale, nowMs } = this.#view;
     const { lastScaleTime } = autoscaler.status ?? {};
+    const replicas = rescaleReason !== undefined && desired === 0 ? 0 : currentOf(scale);
+    // set the condition before scaling to zero, and clear it only when the target is seen with replicas
+    if (currentOf(scale) > 0 && (replicas === 0 || hasScaledToZero(autoscaler))) {
+      this.conditions = withZeroCondition(autoscaler, this.conditions, replicas, rfc3339(nowMs));
+    }
     return {
       rescale: rescaleReason === undefined ? undefined : { replicas: desired, reason: rescaleReason },
       status: {
