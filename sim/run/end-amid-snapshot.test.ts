@@ -1,9 +1,9 @@
 /** Random runs never fill the state machine's buffer, and their stops rarely hit a snapshot. These runs do both. */
 import t from 'tap';
 import { bytesOf } from '../../check/wire.ts';
-import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { createSimulator } from '../simulator/simulator.ts';
 import { inMacroTask } from '../simulator/testing/settle.ts';
+import { withPressure } from '../simulator/testing/with-pressure.ts';
 import type { SimCluster, SimMember } from '../simulator/types.ts';
 
 const seeds = 12;
@@ -16,16 +16,6 @@ const ends: Readonly<Record<string, End>> = {
   'cannot write': ({ disk }) => disk.setFull(true),
   'cannot sync': ({ disk }) => disk.setErrors({ sync: 1 }),
 };
-
-/** Makes the state machine report a full buffer whenever `pressure` returns a promise. */
-const withPressure = (platform: MemberPlatform, pressure: () => Promise<void> | undefined): MemberPlatform => ({
-  ...platform,
-  openRaft: (options) => {
-    const apply = options.stateMachine.apply.bind(options.stateMachine);
-    options.stateMachine.apply = (entries) => apply(entries) ?? pressure();
-    return platform.openRaft(options);
-  },
-});
 
 /** Ends a follower at a random event after a snapshot begins to arrive. Throws unless it restarts and catches up. */
 function run(seed: number, end: End): void {

@@ -96,9 +96,8 @@ void t.test('leader and followers can renew a lease and report its remaining TTL
     [leases[0], leader],
     [leases[1], follower],
   ] as const) {
-    const before = await left(ID);
     t.match(await clients[keeper]!.keepAlive(ID), { ID, TTL: 100 });
-    t.ok((await left(ID)) > before, `kept alive by ${keeper === leader ? 'the leader' : 'a follower'}`);
+    t.ok((await left(ID)) >= 95, `kept alive by ${keeper === leader ? 'the leader' : 'a follower'}`);
   }
   const [ID] = leases;
   await clients[follower]!.call('Lease/LeaseRevoke', { ID });

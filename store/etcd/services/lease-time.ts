@@ -9,11 +9,13 @@ export const leaseTimePath = '/kuorum.store.v1.Peer/LeaseTime';
 const retryPauseMs = 50;
 
 /** Tells a peer a lease's remaining time. Throws if this member does not lead. */
-export function answerLeaseTime(
-  { node, lessor, clusterId }: MemberContext,
+export async function answerLeaseTime(
+  { node, barrier, lessor, clusterId }: MemberContext,
   request: LeaseTimeRequest,
-): LeaseTimeAnswer {
+): Promise<LeaseTimeAnswer> {
   if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');
+  // a follower with a faster disk can acknowledge a grant or a renewal before the leader has applied it
+  await barrier.wait();
   if (node.standing.role !== 'leader') throw etcdError('not-leader');
   return { remainingS: lessor.remainingS(BigInt.asIntN(64, idToBigint(request.id))) ?? null };
 }
