@@ -1,11 +1,11 @@
 import t from 'tap';
-import { claimFinalizer } from '../../api/pods/pod-resource-claims.ts';
+import { claimFinalizer, isReservedFor } from '../../api/pods/pod-resource-claims.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import { seededRandom } from '../../base/random.ts';
 import * as refs from '../../client/resources.ts';
 import { SimulatedApi } from '../../client/testing/simulated-api.ts';
-import type { KubeObject, ResourceRef } from '../../client/types.ts';
+import { ApiError, type KubeClient, type KubeObject, type ResourceRef } from '../../client/types.ts';
 import { startScheduler } from './scheduler.ts';
 import { node } from './testing/scheduled-cluster.ts';
 
@@ -116,17 +116,22 @@ class Cluster {
   }
 }
 
+type Claimed = PersistentVolume & ResourceClaim;
+
 /** Returns the rules that the scheduler has broken. */
 async function run(seed: number): Promise<string[]> {
   const random = seededRandom(seed);
   const api = new SimulatedApi(served, random);
   const cluster = new Cluster(api);
   const problems = new Set<string>();
-  api.onWrite = (before: PersistentVolume, after: PersistentVolume | undefined) => {
+  api.onWrite = (before: Claimed, after: Claimed | undefined) => {
     const devices = cluster.allocatedDevices();
     if (new Set(devices).size < devices.length) problems.add('two claims have the same device');
     if (before.spec?.claimRef && before.spec.claimRef.uid !== after?.spec?.claimRef?.uid)
       problems.add('a bound volume was given to another claim');
+    for (const pod of cluster.list(pods))
+      if (pod.spec?.nodeName && isReservedFor(before, pod) && !(after && isReservedFor(after, pod)))
+        problems.add('a bound pod lost its claim');
   };
   const { client, clock } = api;
   const backoff = { backoffMsFirst: 100 };
@@ -164,9 +169,31 @@ async function run(seed: number): Promise<string[]> {
   return [...problems];
 }
 
-void t.test('under random faults, no device or volume is given out twice, and none stays assumed', async (t) => {
-  const problems: string[] = [];
-  for (let seed = first; seed <= last; seed++)
-    problems.push(...(await run(seed)).map((text) => `KUORUM_SEEDS=${seed}: ${text}`));
-  t.strictSame(problems, []);
+void t.test(
+  'under random faults, no device or volume is given out twice, taken from a bound pod, or left assumed',
+  async (t) => {
+    const problems: string[] = [];
+    for (let seed = first; seed <= last; seed++)
+      problems.push(...(await run(seed)).map((text) => `KUORUM_SEEDS=${seed}: ${text}`));
+    t.strictSame(problems, []);
+  },
+);
+
+void t.test('the scheduler stops during an outage in which the outcome of many bindings is unknown', async (t) => {
+  const random = seededRandom(1);
+  const api = new SimulatedApi(served, random);
+  api.create(refs.nodes, { ...node('n1') });
+  for (let i = 0; i < 50; i++) api.create(pods, { metadata: { name: `p${i}` }, spec: { containers: [] } });
+  let bindings = 0;
+  const fail = () => Promise.reject(new ApiError(0, '', 'no response'));
+  const createSubresource = () => {
+    bindings++;
+    return fail();
+  };
+  const resource = (ref: ResourceRef) => ({ ...api.client.resource(ref), get: fail, createSubresource });
+  const client = { ...api.client, resource } as KubeClient;
+  const scheduler = startScheduler({ client, clock: api.clock, random, identity: 'test', leaderElect: false });
+  await api.settle(10);
+  t.equal(bindings, 32, 'no pod is scheduled again before its state is known');
+  t.equal(await Promise.race([scheduler.stop().then(() => 'stopped'), api.settle(10)]), 'stopped');
 });

@@ -116,7 +116,10 @@ export class SchedulingLoop {
       this.#requests.add(this.#recheckDevices());
       this.#wake();
     });
-    const onAbort = (): void => this.#wake();
+    const onAbort = (): void => {
+      void this.#binder.stop(); // this loop may be waiting for bindings, which wait for the API server
+      this.#wake();
+    };
     signal.addEventListener('abort', onAbort, { once: true });
     let decisions = 0;
     while (!signal.aborted) {

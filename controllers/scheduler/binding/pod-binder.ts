@@ -1,10 +1,10 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { type Clock, sleep } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
-import { keyOf, type KubeClient } from '../../../client/types.ts';
+import { ApiError, keyOf, type KubeClient } from '../../../client/types.ts';
 import { BackgroundWork } from '../background-work.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { Extender } from '../extender.ts';
@@ -31,6 +31,12 @@ export interface PodBinderOptions {
   readonly onRetry: () => void;
 }
 
+const rereadPauseMs = 500;
+
+/** True if the server has declined a request, so that it certainly had no effect, and a repetition would not help. */
+const isDeclined = (error: unknown): boolean =>
+  error instanceof ApiError && error.code >= 400 && error.code < 500 && error.code !== 429;
+
 /** Binds pods to the nodes that the scheduler has chosen for them, as soon as their volumes and devices are ready. */
 export class PodBinder {
   readonly #options: PodBinderOptions;
@@ -41,6 +47,7 @@ export class PodBinder {
   readonly #preparing = new BackgroundWork();
   /** the plugins' reservations for pods that are not bound yet, by uid */
   readonly #reserved = new Map<string, Reservations>();
+  readonly #stopped = new AbortController();
 
   constructor(options: PodBinderOptions) {
     this.#options = options;
@@ -73,6 +80,7 @@ export class PodBinder {
   }
 
   async stop(): Promise<void> {
+    this.#stopped.abort();
     for (const reserved of this.#reserved.values()) reserved.cancel('the scheduler was stopped');
     await this.#preparing.below(1);
   }
@@ -109,11 +117,28 @@ export class PodBinder {
     await client.resource(pods).createSubresource(name, 'binding', binding, namespace);
   }
 
+  /** Reads the pod's node, and waits for the API server if necessary. Rejects if the scheduler stops first. */
+  async #storedNodeOf({ metadata }: Pod): Promise<string | undefined> {
+    const { client, clock } = this.#options;
+    for (;;) {
+      try {
+        const latest = await client.resource(pods).get(metadata?.name ?? '', metadata?.namespace);
+        return latest.metadata?.uid === metadata?.uid ? latest.spec?.nodeName : undefined;
+      } catch (error) {
+        if (isDeclined(error)) return undefined;
+      }
+      await sleep(rereadPauseMs, clock, this.#stopped.signal);
+    }
+  }
+
   async #bind(pod: Pod, node: string): Promise<void> {
     const { waiting, recorderOf, log } = this.#options;
     const uid = pod.metadata?.uid ?? '';
     try {
-      await this.#sendBinding(pod, node);
+      await this.#sendBinding(pod, node).catch(async (error: unknown) => {
+        // If only the response was lost, the pod is bound and must keep its devices and its room on the node.
+        if (isDeclined(error) || (await this.#storedNodeOf(pod)) !== node) throw error;
+      });
       waiting.remove(pod);
       this.#endReservations(uid, true);
       log.debug({ pod: keyOf(pod), node }, 'bound');
@@ -125,9 +150,9 @@ export class PodBinder {
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
       } else {
-        // On a conflict, commit the reservations: an earlier attempt whose response was lost may have bound the pod.
+        // After a conflict or a stop, the pod may be bound, so commit the reservations.
         // The watch will report whether the pod is bound or deleted.
-        this.#failed(pod, node, error, isConflict(error));
+        this.#failed(pod, node, error, isConflict(error) || this.#stopped.signal.aborted);
       }
     }
   }
