@@ -83,8 +83,7 @@ export class Autoscalers {
       const { replicas } = plan.rescale;
       if (replicas === 0) {
         // Store ScaledToZero first. If that write failed later, the target would look paused and never scale up again.
-        const status = { ...plan.status, observedGeneration };
-        stored = await overwriteStatus(client.resource(horizontalPodAutoscalers), autoscaler, status);
+        stored = await this.#storeStatus(autoscaler, { ...plan.status, observedGeneration });
       }
       const error = await writeScale(client, target, replicas).then(() => undefined, messageOf);
       plan = afterRescale(view, plan, error);
@@ -126,14 +125,18 @@ export class Autoscalers {
   }
 
   async #report(autoscaler: HorizontalPodAutoscaler, { status, events }: Pick<Plan, 'status' | 'events'>) {
-    const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
+    for (const { type, reason, message } of events)
       this.#recorder.event(horizontalPodAutoscalers, autoscaler, type, reason, message);
-    for (const { type, reason, message } of events) recordEvent(type, reason, message);
-    if (sameStatus(autoscaler.status, status)) return;
+    // after a failure, the next period writes the status again
+    if (!sameStatus(autoscaler.status, status)) await this.#storeStatus(autoscaler, status).catch(() => {});
+  }
+
+  async #storeStatus(autoscaler: HorizontalPodAutoscaler, status: Plan['status']): Promise<HorizontalPodAutoscaler> {
     try {
-      await overwriteStatus(this.#context.client.resource(horizontalPodAutoscalers), autoscaler, status);
+      return await overwriteStatus(this.#context.client.resource(horizontalPodAutoscalers), autoscaler, status);
     } catch (error) {
-      recordEvent('Warning', 'FailedUpdateStatus', messageOf(error));
+      this.#recorder.event(horizontalPodAutoscalers, autoscaler, 'Warning', 'FailedUpdateStatus', messageOf(error));
+      throw error;
     }
   }
 }
