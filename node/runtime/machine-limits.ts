@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { hostHasAppArmor } from '../../base/system/apparmor.ts';
 import { readTextOrEmpty } from '../../base/system/read-or-empty.ts';
 import { capabilitiesIn } from './bundle/capabilities.ts';
 import type { MachineLimits } from './bundle/container-spec.ts';
@@ -12,7 +13,7 @@ export async function machineLimits(): Promise<MachineLimits> {
   return {
     capabilities,
     hasSeccomp: /^Seccomp:/m.test(status),
-    hasAppArmor: (await readTextOrEmpty('/sys/module/apparmor/parameters/enabled')).startsWith('Y'),
+    hasAppArmor: hostHasAppArmor(),
     hasQueues: existsSync('/dev/mqueue'),
     // only the machine's real root may lower the OOM score; root of a user namespace may not
     oomScoreAdjMin:

@@ -1,6 +1,5 @@
 import type { AppArmorProfile, Container, Pod } from '../../../api/types/core-v1.ts';
 import { safeSysctls } from '../../../api/pods/safe-sysctls.ts';
-import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import type { Failure } from '../plan/pod-record.ts';
 import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
 
@@ -45,8 +44,6 @@ function wantsAppArmor(pod: Pod): boolean {
   const profiles = [...containers, ...initContainers].map((container) => appArmorOf(pod, container));
   return profiles.some((profile) => profile !== undefined && profile.type !== 'Unconfined');
 }
-
-export const hostHasAppArmor = (): boolean => textOrEmpty('/sys/module/apparmor/parameters/enabled').startsWith('Y');
 
 /** Refuses a pod whose security settings this node cannot enforce, with Kubernetes' message. */
 export function securityFailure(pod: Pod, support: SecuritySupport): Failure | undefined {
