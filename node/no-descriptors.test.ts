@@ -2,15 +2,16 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-/** Runs `setup`, and then `code` when the process has no free file descriptor. */
-function runStarved(code: string, setup = '') {
+/** Runs `setup`, awaits the expression `ready`, and then runs `code` while the process has no free file descriptor. */
+function runStarved(code: string, setup = '', ready = '0') {
   const program = `${setup}
 const { runRulesProgram } = require('../base/system/run-rules-program.ts');
 const { waitForFile } = require('./runtime/container/appearing-file.ts');
 const { NetworkDialer } = require('./runtime/pod/network-dialer.ts');
 const { runProgram } = require('./runtime/run-program.ts');
 const { mkdirSync, openSync, writeSync } = require('node:fs');
-setTimeout(() => { // wait until tsx has closed its socket
+setTimeout(async () => { // wait until tsx has closed its socket
+await ${ready};
 try { for (;;) openSync('/dev/null'); } catch {}
 ${code}
 }, 100);`;
@@ -55,4 +56,23 @@ void t.test('readers of optional files reject if no descriptor is free, and do n
     `const all = Object.assign({}, ...${files}.map((file) => require(file)));`,
   );
   t.equal(stdout, JSON.stringify(calls.map(() => 'EMFILE')), stderr);
+});
+
+void t.test("a container's output and exit code arrive when descriptors are free again", async (t) => {
+  const folder = JSON.stringify(t.testdir());
+  const { status, stdout, stderr } = runStarved(
+    `started.then(({ ended }) => ended).then(({ code }) => writeSync(1, output + code));
+mkdirSync(folder + '/go');
+setTimeout(() => { for (let fd = 200; fd < 256; fd++) closeSync(fd); }, 500);`,
+    `const { SupervisedProcess } = require('./runtime/container/supervised-process.ts');
+const { closeSync } = require('node:fs');
+const folder = ${folder};
+let output = '';
+const log = { write: async (_, chunk) => (output += chunk), close: async () => {} };
+const command = ['sh', '-c', 'echo $$ >new; mv new pid; until [ -e go ]; do sleep 0.05; done; echo last; exit 7'];
+const started = SupervisedProcess.start({ folder, log, command, onLogError: console.error });`,
+    'started',
+  );
+  t.equal(status, 0, stderr);
+  t.equal(stdout, 'last\n7');
 });

@@ -6,7 +6,7 @@ import { linkedAbort } from '../../../base/abort.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
-import { undefinedUnlessShortage } from '../../../base/system/shortage.ts';
+import { outlastShortage, undefinedUnlessShortage } from '../../../base/system/shortage.ts';
 import { runProgram } from '../run-program.ts';
 import { waitForFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
@@ -139,15 +139,15 @@ export class SupervisedProcess {
     if (onExit !== undefined) {
       // also poll the init process, because runc reports that it exited only when all processes have closed the output
       await Promise.race([exited, allRead, this.#untilInitExits()]);
-      if (!signal.aborted) await onExit();
+      if (!signal.aborted) await outlastShortage(onExit);
     }
     await Promise.race([exited, allRead]);
     known.abort(); // stop waiting for the exit file, which a killed supervisor never writes
     if (signal.aborted) return new Promise(() => {});
-    if (existsSync(join(folder, 'exit'))) markSeen(folder);
+    if (existsSync(join(folder, 'exit'))) await outlastShortage(() => markSeen(folder));
     await allRead;
     await log.close().catch(onLogError);
-    return endingIn(folder);
+    return outlastShortage(() => endingIn(folder));
   }
 
   async #untilInitExits(): Promise<void> {
@@ -159,10 +159,12 @@ export class SupervisedProcess {
   async #pump(stream: OutputName): Promise<void> {
     const { folder, log, onLogError } = this.#options;
     const path = join(folder, stream);
-    const pipe = new Socket({ fd: openSync(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
+    const fd = await outlastShortage(() => openSync(path, O_RDONLY | O_NONBLOCK));
     // open the pipe for writing and close it at once. The kernel reports EOF only after a writer has closed the pipe,
     // and after a power failure no other writer exists
-    closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
+    await outlastShortage(() => closeSync(openSync(path, O_WRONLY | O_NONBLOCK)));
+    if (this.#released.signal.aborted) return closeSync(fd);
+    const pipe = new Socket({ fd, readable: true, writable: false });
     this.#pipes.push(pipe);
     try {
       for await (const chunk of pipe as AsyncIterable<Buffer>) {
