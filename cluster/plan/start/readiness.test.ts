@@ -58,3 +58,10 @@ void t.test('the readiness of a fleet counts only its own nodes that are not hal
   t.equal(await problemWith(names.slice(0, -1)), '58 of 59 nodes are ready');
   t.equal(await problemWith(names.slice(1)), undefined);
 });
+
+void t.test("an unready node's problem is the message of its kubelet", async (t) => {
+  const message = 'container runtime is down: no space left';
+  const get = async () => ({ status: { conditions: [{ type: 'Ready', status: 'False', message }] } });
+  const client = { resource: () => ({ get }) } as unknown as KubeClient;
+  t.equal(await nodeCheck(layoutOf(parseClusterConfig('', 'c')), client, 'node-1')(), message);
+});

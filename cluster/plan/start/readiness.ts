@@ -56,7 +56,7 @@ async function nodeReadiness(client: KubeClient, name: string): Promise<string |
   try {
     const { status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
-    if (ready?.status !== 'True') return `Ready is ${ready?.status ?? 'not set'}`;
+    if (ready?.status !== 'True') return ready?.message ?? `Ready is ${ready?.status ?? 'not set'}`;
     // the kubelets of older Kuorum versions listen on no port, so they cannot be asked
     if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {
       await client.request('GET', `/api/v1/nodes/${name}/proxy/configz`);
