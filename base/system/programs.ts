@@ -38,3 +38,14 @@ export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
  * Node.js gives child processes a socket as stdin, which nft 1.0.9 refuses, so `cat` turns it into a pipe.
  */
 export const nftFromInput = 'cat | nft -f -';
+
+/**
+ * The environment for tar. A user's TAR_OPTIONS could change an archive's content. If a preloaded library is not
+ * visible inside a node, the loader prints a warning, which would count as a complaint of tar.
+ */
+export const tarEnvironment = (): NodeJS.ProcessEnv => ({
+  ...process.env,
+  LC_ALL: 'C',
+  TAR_OPTIONS: undefined,
+  LD_PRELOAD: undefined,
+});

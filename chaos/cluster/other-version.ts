@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { tarEnvironment } from '../../base/system/programs.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { ownProgram } from '../../base/own-program.ts';
 
@@ -19,7 +20,7 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   try {
     await run('git', ['-C', checkout, 'archive', '--output', archive, '--end-of-options', commit]);
-    await run('tar', ['-xf', archive, '-C', folder]);
+    await run('tar', ['-xf', archive, '-C', folder], { env: tarEnvironment() });
   } finally {
     rmSync(archive, { force: true });
   }

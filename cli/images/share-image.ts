@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { print } from '../../base/print.ts';
+import { tarEnvironment } from '../../base/system/programs.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { forgetArchives, shareArchive } from '../../cluster/machines/machines.ts';
 import type { NamedImage } from '../../node/images/image-records.ts';
@@ -17,7 +18,7 @@ const namesOf = (images: readonly NamedImage[]): string[] =>
 async function asFile({ content, done }: ImageSource, file: string): Promise<string> {
   if (typeof content !== 'string') await Promise.all([done, pipeline(content, createWriteStream(file))]);
   else if (statSync(content, { throwIfNoEntry: false })?.isDirectory() !== true) return content;
-  else await promisify(execFile)('tar', ['-C', content, '-chf', file, '.']);
+  else await promisify(execFile)('tar', ['-C', content, '-chf', file, '.'], { env: tarEnvironment() });
   return file;
 }
 

@@ -268,3 +268,15 @@ void t.test('rightsOf depends on the ids that the user namespace maps', async (t
   t.strictSame(rightsOf(0, '0 1000 1\n1 100000 65536'), { keepsOwnership: true, overlayAttributes: 'user' });
   t.strictSame(rightsOf(0, '0 1000 1'), { keepsOwnership: false, overlayAttributes: 'user' });
 });
+
+void t.test("the user's environment does not change how a layer is unpacked", async (t) => {
+  const root = t.testdir();
+  const settings = { TAR_OPTIONS: '--exclude=tool', LD_PRELOAD: 'libabsent.so', POSIXLY_CORRECT: '1', LANG: 'xx_XX' };
+  for (const [name, value] of Object.entries(settings)) {
+    const folder = await folderIn(root, name);
+    const before = process.env;
+    process.env = { ...before, [name]: value };
+    await unpack(tarOf({ path: 'tool', content: 'x' }), folder).finally(() => (process.env = before));
+    t.strictSame(await readdir(folder), ['tool'], name);
+  }
+});

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { tarEnvironment } from '../../base/system/programs.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { asDecompressionError, decompressed } from './decompress.ts';
 import { ImageError } from './image-error.ts';
@@ -43,7 +44,7 @@ function startTar(
   const order = ['--delay-directory-restore', '--warning=no-timestamp'];
   const tarArgs = ['-x', '-p', '--numeric-owner', owner, ...attributes, ...order, '-C', folder, '-f', '-'];
   const [program = 'tar', ...args] = asRoot(['tar', ...tarArgs]);
-  const tar = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env: { ...process.env, LC_ALL: 'C' } });
+  const tar = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env: tarEnvironment() });
   let complaint = '';
   tar.stderr.on('data', (text: Buffer) => {
     if (complaint.length < complaintBytesMax) complaint += text.toString();
