@@ -58,6 +58,7 @@ class CheckedBackend implements ServiceBackend {
     if (this.#oldRules === 'removed') return;
     try {
       await cleanUp();
+      if (this.#backend === this.#attempt.backend) await removeRoutes(); // the fallback needs its routes
       this.#oldRules = 'removed';
     } catch (error) {
       if (this.#oldRules === 'unknown')
@@ -111,9 +112,12 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
 /** Removes the rules of an earlier proxy that ran in iptables mode. */
 const removeOldRules = (): Promise<void> => removeIptablesRules(servicesFrame, policiesFrame);
 
+/** Removes the routes of a killed userspace proxy, with which this node would keep claiming the Services' addresses. */
+const removeRoutes = async (): Promise<void> => (isInstalled('ip') ? routeExactly(new Set()) : undefined);
+
 /** Removes the rules and routes of all proxies in this network namespace. */
 export async function removeRules(log: Log): Promise<void> {
   await removeNftRules(log);
   await removeOldRules();
-  if (isInstalled('ip')) await routeExactly(new Set());
+  await removeRoutes();
 }
