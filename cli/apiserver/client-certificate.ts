@@ -9,26 +9,33 @@ import type { FlagValues } from '../flags/flags.ts';
 import { readPemOf } from '../flags/read-pem.ts';
 
 /**
- * Reads the client certificate and key that two flags name. New connections use the files' latest valid content.
- * Returns undefined if neither flag is set.
+ * Reads the client certificate, key and CA that `flags` name. New connections use the files' latest valid content.
+ * Returns undefined if none of the flags is set.
  */
 export function clientCertificate(
   values: FlagValues,
-  flags: Record<keyof KeyPair, string>,
+  flags: Record<keyof KeyPair, string> & { readonly ca?: string },
   log: Log,
-  ca?: string,
+  fixedCa?: string,
 ): ClientPem | undefined {
   const paths = values.pair(flags.cert, flags.key);
-  if (paths === undefined) return undefined;
+  const caPath = flags.ca && values.optional(flags.ca);
+  const files = [paths?.cert, paths?.key, caPath].filter((path) => path !== undefined);
+  if (files.length === 0) return undefined;
   const read = (isReload: boolean): ClientPem => {
+    const ca = flags.ca && caPath !== undefined ? readPemOf('certificate', flags.ca, caPath) : fixedCa;
+    if (paths === undefined) return { ca };
     const cert = readPemOf('certificate', flags.cert, paths.cert);
     const key = readPemOf('private key', flags.key, paths.key);
     withErrorPrefix(`--${flags.cert} and --${flags.key}`, () => checkPair(cert, key));
     if (isReload) createSecureContext({ ca, cert, key }); // only TLS checks the whole chain
     return { ca, cert, key };
   };
-  const current = lastValidContent([paths.cert, paths.key], read, (error) =>
-    log.error({ error: messageOf(error) }, 'the changed client certificate is invalid; keeping the previous one'),
+  const current = lastValidContent(files, read, (error) =>
+    log.error(
+      { error: messageOf(error) },
+      'the changed client certificate or CA is invalid; keeping the previous ones',
+    ),
   );
   return { ...current(), current };
 }

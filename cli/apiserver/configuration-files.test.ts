@@ -274,6 +274,26 @@ void t.test('a renewed client certificate takes effect once its key matches', as
   t.equal(clientPemNow(etcdTls!).ca, ca.cert);
 });
 
+void t.test('a changed CA of the kubelets takes effect once it is valid', async (t) => {
+  const old = await TestCa.make('CN=old');
+  const renewed = await TestCa.make('CN=renewed');
+  const { cert, key } = await old.issue('CN=client');
+  const ca = fileWith('kubelet-ca.crt', old.cert);
+  const pair = [
+    `--kubelet-client-certificate=${fileWith('kubelet.crt', cert)}`,
+    `--kubelet-client-key=${fileWith('kubelet.key', key)}`,
+  ];
+  const clients = [[], pair].map((flags) => settingsOf([`--kubelet-certificate-authority=${ca}`, ...flags]));
+  const inUse = () => clients.map(({ kubeletClient }) => clientPemNow(kubeletClient!).ca);
+  for (const cut of ['', renewed.cert.slice(0, 200)]) {
+    writeFileSync(ca, cut);
+    t.strictSame(inUse(), [old.cert, old.cert]);
+  }
+  const both = `${old.cert}\n${renewed.cert}`;
+  writeFileSync(ca, both);
+  t.strictSame(inUse(), [both, both]);
+});
+
 void t.test('a reload of a file that is cut off or misspelled changes nothing, and the log says why', async (t) => {
   const random = seededRandom(1);
   const conditional = { ...webhook, matchConditions: [{ expression: 'request.user == "a"' }] };

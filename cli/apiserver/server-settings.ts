@@ -97,11 +97,9 @@ function directivesFrom(directives: readonly string[]): string | undefined {
 }
 
 function kubeletClientFrom(values: FlagValues, log: Log): ApiServerOptions['kubeletClient'] {
-  const ca = optionalPem(values, 'kubelet-certificate-authority');
-  const client = clientCertificate(values, { cert: 'kubelet-client-certificate', key: 'kubelet-client-key' }, log, ca);
+  const flags = { cert: 'kubelet-client-certificate', key: 'kubelet-client-key', ca: 'kubelet-certificate-authority' };
   return {
-    ca,
-    ...client,
+    ...clientCertificate(values, flags, log),
     preferredAddressTypes: values.list('kubelet-preferred-address-types'),
     port: values.number('kubelet-port'),
     timeoutMs: values.number('kubelet-timeout'),
