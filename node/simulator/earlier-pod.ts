@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { newId } from '../cri/record-ids.ts';
 import { containerState, sandboxState, type ContainerConfig, type PodSandboxConfig } from '../cri/types.ts';
 import type { ContainerRecord, SandboxRecord } from './records.ts';
 import type { ImageStore } from './image-store.ts';
@@ -16,8 +16,6 @@ export interface EarlierPod {
     readonly end: { readonly atMs: number; readonly exitCode: number } | undefined;
   }[];
 }
-
-export const newId = (): string => randomBytes(32).toString('hex');
 
 /** Drops the environment and the Linux settings to keep the state file small. Simulated containers do not use them. */
 export function keptConfig({ envs: _envs, linux: _linux, ...kept }: ContainerConfig): ContainerConfig {

@@ -8,8 +8,8 @@ import { containerEventType, containerState, namespaceMode, sandboxState } from 
 import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import { criLogLine, loggedLines, writeLog } from './container-log.ts';
 import { ContainerTimes } from './container-times.ts';
-import { foundByPrefix } from './found-by-prefix.ts';
-import { keptConfig, newId, recordsOf, type EarlierPod } from './earlier-pod.ts';
+import { foundByPrefix, newId, recordOf } from '../cri/record-ids.ts';
+import { keptConfig, recordsOf, type EarlierPod } from './earlier-pod.ts';
 import { ImageStore } from './image-store.ts';
 import { PodAddresses } from '../cri/pod-addresses.ts';
 import {
@@ -123,18 +123,11 @@ export class EmbeddedRuntime {
   }
 
   sandbox(id: string): SandboxRecord {
-    const found = foundByPrefix(this.sandboxes, id);
-    if (found === undefined)
-      throw new GrpcError(grpcCode.notFound, `an error occurred when try to find sandbox: not found`);
-    return found;
+    return recordOf('sandbox', this.sandboxes, id);
   }
 
   container(id: string): ContainerRecord {
-    const found = foundByPrefix(this.containers, id);
-    if (found === undefined) {
-      throw new GrpcError(grpcCode.notFound, `an error occurred when try to find container "${id}": not found`);
-    }
-    return found;
+    return recordOf('container', this.containers, id);
   }
 
   containersOf(sandboxId: string): ContainerRecord[] {

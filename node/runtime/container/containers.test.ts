@@ -69,3 +69,14 @@ void t.test('the runtime restarts although it cannot save what it finds, as on a
   const containers = await Containers.open({ ...partsIn('containers'), sandboxes } as never);
   t.equal(containers.get('a').state, containerState.exited);
 });
+
+void t.test('a prefix of an id finds a container or a sandbox only if it is unique', async (t) => {
+  for (const kind of [Containers, Sandboxes]) {
+    const all = await kind.open({ folder: t.testdir() } as never);
+    for (const id of ['ab1', 'ab2', 'c']) all.records.set(id, { id } as never);
+    t.equal(all.get('ab2').id, 'ab2');
+    for (const prefix of ['', 'a', 'ab', 'd']) t.throws(() => all.get(prefix), /not found/, `"${prefix}"`);
+    all.records.delete('ab1');
+    t.equal(all.get('a').id, 'ab2');
+  }
+});

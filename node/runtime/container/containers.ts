@@ -17,7 +17,7 @@ import { isDigest } from '../../images/digest.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import { nameOf, parseReference } from '../../images/reference.ts';
 import type { Images } from '../images.ts';
-import { newId } from '../new-id.ts';
+import { newId, recordOf } from '../../cri/record-ids.ts';
 import type { SandboxRecord, Sandboxes } from '../pod/sandboxes.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
 import type { MissingFeatures } from '../shortcomings.ts';
@@ -97,9 +97,7 @@ export class Containers {
   }
 
   get(id: string): ContainerRecord {
-    const found = this.records.get(id) ?? [...this.records.values()].find((record) => id && record.id.startsWith(id));
-    if (found !== undefined) return found;
-    throw new GrpcError(grpcCode.notFound, `an error occurred when try to find container "${id}": not found`);
+    return recordOf('container', this.records, id);
   }
 
   of(sandbox: SandboxRecord): ContainerRecord[] {

@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../cri/record-ids.ts';
 import { killIfThere } from './container-processes.ts';
 import { type OciCommands, loggedError } from '../oci/oci-runtime.ts';
 import { setTerminalSize, terminalNameIn, withTerminal, type TerminalSize } from './terminal.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../../base/message-of.ts';
 import { ociRuntimePaths, programPaths } from '../../../base/system/programs.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../cri/record-ids.ts';
 import { hasReaperProgram, reaperProgram } from './reaper.ts';
 import { emptyContainer } from './empty-container.ts';
 import { Cgroups } from './cgroups.ts';

@@ -5,7 +5,7 @@ import { createConnection, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { socketPathFor } from '../../../base/net/socket-path.ts';
 import { spawn } from '../../../base/system/spawn.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../cri/record-ids.ts';
 
 /**
  * A script that runs in another network namespace. It listens on a unix socket, which works across namespaces. A client

@@ -9,7 +9,7 @@ import { namespaceMode, sandboxState, type PodSandboxConfig } from '../../cri/ty
 import type { PodFiles } from '../bundle/container-mounts.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
-import { newId } from '../new-id.ts';
+import { newId, recordOf } from '../../cri/record-ids.ts';
 import { makeTraversable } from '../passable-folder.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
 import type { HostPorts } from './host-ports.ts';
@@ -88,11 +88,7 @@ export class Sandboxes {
   }
 
   get(id: string): SandboxRecord {
-    const found = this.records.get(id) ?? [...this.records.values()].find((record) => id && record.id.startsWith(id));
-    if (found === undefined) {
-      throw new GrpcError(grpcCode.notFound, `an error occurred when try to find sandbox "${id}": not found`);
-    }
-    return found;
+    return recordOf('sandbox', this.records, id);
   }
 
   async run(config: PodSandboxConfig, runtimeHandler: string): Promise<SandboxRecord> {

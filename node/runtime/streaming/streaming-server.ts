@@ -8,7 +8,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { listenUnix } from '../../../base/net/unix-socket.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../../base/http/web-socket-server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../cri/record-ids.ts';
 import { endCommand, failureOf, plainStatus, type CommandStreams } from './remote-command.ts';
 import { channelStreams, channelsOf } from './web-socket-streams.ts';
 import { serveSpdy, type SpdyStream } from './spdy-server.ts';
