@@ -1,18 +1,13 @@
-import { createServer, type Server } from 'node:net';
-import { hostPort } from '../../base/net/host-port.ts';
+import { createServer, type Server, type Socket } from 'node:net';
+import { targetText, type Target } from '../../base/net/connect-target.ts';
 import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 
 export interface RelayOptions {
   /** the addresses to listen on, for clients inside the node */
-  readonly addresses: readonly RelayAddress[];
+  readonly addresses: readonly Target[];
   /** the unix socket to forward connections to; no process has to be listening on it yet */
   readonly socket: string;
-}
-
-export interface RelayAddress {
-  readonly host: string;
-  readonly port: number;
 }
 
 export interface Relay {
@@ -22,26 +17,28 @@ export interface Relay {
 /** The maximum number of connections to each address, so that pods cannot use up the process' file descriptors. */
 const connectionsMax = 4000;
 
-function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
+function listen(server: Server, address: Target): Promise<void> {
+  const { host, port } = address;
   return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(new Error(`cannot listen on ${hostPort(host, port)}: ${error.message}`)));
-    server.listen({ host, port }, resolve);
+    server.once('error', (error) => reject(new Error(`cannot listen on ${targetText(address)}: ${error.message}`)));
+    server.listen({ host, port, ipv6Only: host === '::' }, resolve);
   });
 }
 
-/**
- * Listens on addresses of this process' network namespace, and passes each connection to a unix socket of the host. If
- * no process listens on that socket, the relay resets connections, so clients fail at once.
- */
-export async function startRelay({ addresses, socket }: RelayOptions): Promise<Relay> {
-  const open = new Set<{ destroy(): void }>();
+/** Listens on all addresses or on none. `pass` gets each client, and the number of open connections including it. */
+export async function acceptOn(
+  addresses: readonly Target[],
+  connectionsPerAddressMax: number,
+  pass: (client: Socket, openCount: number) => void,
+): Promise<Relay> {
+  const open = new Set<Socket>();
   const servers = addresses.map(() => {
     const server = createServer(relayOptions, (client) => {
       open.add(client);
       client.once('close', () => open.delete(client));
-      joinSockets(client, connectUnix(socket, { allowHalfOpen: true }));
+      pass(client, open.size);
     });
-    server.maxConnections = connectionsMax;
+    server.maxConnections = connectionsPerAddressMax;
     return server;
   });
   const stop = async (): Promise<void> => {
@@ -57,3 +54,10 @@ export async function startRelay({ addresses, socket }: RelayOptions): Promise<R
   }
   return { stop };
 }
+
+/**
+ * Listens on addresses of this process' network namespace, and passes each connection to a unix socket of the host. If
+ * no process listens on that socket, the relay resets connections, so clients fail at once.
+ */
+export const startRelay = ({ addresses, socket }: RelayOptions): Promise<Relay> =>
+  acceptOn(addresses, connectionsMax, (client) => joinSockets(client, connectUnix(socket, { allowHalfOpen: true })));
