@@ -1,10 +1,9 @@
-import type { ServerResponse } from 'node:http';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { containerState } from '../../cri/types.ts';
-import { type KubeletRequest, answerText } from './kubelet-request.ts';
+import { type KubeletRequest, answerText, closeSignalOf, writePart } from './kubelet-request.ts';
 import { logContainerId } from './log-container.ts';
 import { logOptionsOf, LogOptionsError } from './log-options.ts';
 import { readLog } from './log-reader.ts';
@@ -34,23 +33,25 @@ export async function containerLogs({ options, request, response, parts, query }
     const asked = logOptionsOf(query, options.clock.nowMs());
     const id = logContainerId(pod, container, asked.previous);
     const { status } = await options.cri.call('ContainerStatus', { containerId: id });
-    const abort = new AbortController();
-    response.once('close', () => abort.abort());
-    if (response.destroyed) abort.abort(); // the client has already disconnected, so no event will follow
+    const signal = closeSignalOf(response);
+    const begin = () => (response.headersSent ? undefined : response.writeHead(200, { 'content-type': 'text/plain' }));
     const openLog = options.openLog;
     const source = {
       path: status.logPath,
       open: openLog && (() => openLog(id)),
       clock: options.clock,
-      signal: abort.signal,
+      signal,
       isRunning: () => {
         // the reader is about to wait for more lines, so send the headers now instead of with the first line
-        if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' }).flushHeaders();
+        begin()?.flushHeaders();
         return isRunning(options.cri, id);
       },
     };
-    for await (const text of readLog(source, asked)) await write(response, text);
-    if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' });
+    for await (const text of readLog(source, asked)) {
+      begin();
+      await writePart(response, text, signal);
+    }
+    begin();
     response.end();
   } catch (error) {
     answerText(response, error instanceof LogOptionsError ? error.code : 400, messageOf(error));
@@ -65,18 +66,4 @@ async function isRunning(cri: Pick<CriClient, 'call'>, containerId: string): Pro
     // containers keep running while their runtime restarts. After other errors, the container counts as removed
     return error instanceof GrpcError && error.code === grpcCode.unavailable;
   }
-}
-
-async function write(response: ServerResponse, text: Buffer): Promise<void> {
-  if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' });
-  if (response.write(text) || response.destroyed) return;
-  await new Promise<void>((resolve) => {
-    const done = (): void => {
-      response.off('drain', done);
-      response.off('close', done);
-      resolve();
-    };
-    response.once('drain', done);
-    response.once('close', done);
-  });
 }

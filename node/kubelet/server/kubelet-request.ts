@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -70,4 +71,17 @@ export function answerText(response: ServerResponse, code: number, text: string)
 
 export function answerJson(response: ServerResponse, value: unknown): void {
   response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(value));
+}
+
+/** Returns a signal that aborts when the response ends or its client disconnects. */
+export function closeSignalOf(response: ServerResponse): AbortSignal {
+  const abort = new AbortController();
+  response.once('close', () => abort.abort());
+  if (response.destroyed) abort.abort(); // the client has already disconnected, so no event will follow
+  return abort.signal;
+}
+
+/** Resolves when the response has room for more, or when `closed` aborts. */
+export async function writePart(response: ServerResponse, text: Buffer, closed: AbortSignal): Promise<void> {
+  if (!response.write(text)) await once(response, 'drain', { signal: closed }).catch(() => {});
 }
