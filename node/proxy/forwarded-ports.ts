@@ -4,15 +4,11 @@
  */
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 import { chooseEndpoints } from './choose-endpoints.ts';
 import { endpointPlaces, type Family } from './endpoint-places.ts';
 import type { ProxyView } from './nftables/service-rules.ts';
 import { addressesOf, isProxied } from './service-addresses.ts';
-
-export interface Target {
-  readonly host: string;
-  readonly port: number;
-}
 
 export interface ForwardedPort extends Target {
   readonly protocol: 'tcp' | 'udp';

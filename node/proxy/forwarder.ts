@@ -1,6 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
+import type { Target } from '../../base/net/connect-target.ts';
 import { FlowTable } from '../../base/net/flow-table.ts';
 import { joinSockets, relayOptions } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
@@ -8,7 +9,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { systemRandom } from '../../base/random.ts';
 import { runRulesProgram } from '../../base/system/run-rules-program.ts';
 import { hashOf } from './flow-slots.ts';
-import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
+import { forwardedPorts, type ForwardedPort } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { Family } from './endpoint-places.ts';
 import { isProxied } from './service-addresses.ts';

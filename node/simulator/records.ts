@@ -1,18 +1,11 @@
-import type { SandboxFacts } from '../cri/messages.ts';
-import type { ContainerConfig } from '../cri/types.ts';
+import type { ContainerFacts, SandboxFacts } from '../cri/messages.ts';
 
 /** A sandbox in the simulated runtime's state file. Times are milliseconds since 1970. */
 export interface SandboxRecord extends SandboxFacts {
   state: number;
 }
 
-export interface ContainerRecord {
-  readonly id: string;
-  readonly sandboxId: string;
-  readonly config: ContainerConfig;
-  readonly imageRef: string;
-  readonly imageId: string;
-  readonly createdAtMs: number;
+export interface ContainerRecord extends ContainerFacts {
   state: number;
   startedAtMs: number;
   finishedAtMs: number;
