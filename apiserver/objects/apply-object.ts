@@ -36,8 +36,9 @@ export async function applyObject(write: ObjectWrite, applying: ApplyOperation):
   const key = keyOfPlace(write);
   for (let attempt = 1; ; attempt++) {
     try {
-      const known = storage.store.cache.ready ? storage.store.cache.get(key) : undefined;
-      if (known === undefined && (await storage.store.read(key)) === undefined) {
+      // only the first attempt trusts the cache, which may still show a deleted object
+      const isCached = attempt === 1 && storage.store.cache.get(key) !== undefined;
+      if (!isCached && (await storage.store.read(key)) === undefined) {
         const object = await (isLarge ? applyLarge() : apply());
         return { object: await create(write, object, applying), created: true };
       }

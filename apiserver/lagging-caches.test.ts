@@ -1,0 +1,117 @@
+import t, { type Test } from 'tap';
+import { sleep } from '../base/clock.ts';
+import { seededRandom, type Random } from '../base/random.ts';
+import type { RestClient } from '../client/rest-client.ts';
+import { startTestServer } from '../testing/api-server.ts';
+import { TestCa } from '../testing/certificates.ts';
+import { EtcdError, type EtcdClient } from './storage/etcd-client.ts';
+import { MemoryEtcd } from './testing/memory-etcd.ts';
+
+const ca = await TestCa.make();
+const { key: signingKey } = await ca.issue('CN=tokens');
+
+/** Starts a server whose caches of the `lagging` prefixes get their events only after they ask for progress. */
+async function startLagging(t: Test, etcd: MemoryEtcd, lagging: RegExp) {
+  const client = etcd.client();
+  const faults = { isLagging: false, progressDelayMs: 0, losesDelete: false };
+  const flushes: (() => void)[] = [];
+  const etcdClient: EtcdClient = {
+    ...client,
+    async write(request) {
+      if (!faults.losesDelete || !request.operations.some((each) => 'delete' in each)) return client.write(request);
+      faults.losesDelete = false;
+      throw new EtcdError('unknown-outcome', 'the request is lost');
+    },
+    watch(prefix, revision, observer) {
+      if (!lagging.test(prefix)) return client.watch(prefix, revision, observer);
+      const held: (() => void)[] = [];
+      const flush = (): void => held.splice(0).forEach((deliver) => deliver());
+      flushes.push(flush);
+      return client.watch(prefix, revision, {
+        ...observer,
+        events(events, upTo) {
+          held.push(() => observer.events(events, upTo));
+          if (!faults.isLagging) flush();
+        },
+        progress(upTo) {
+          held.push(() => observer.progress(upTo));
+          void sleep(faults.progressDelayMs).then(flush);
+        },
+      });
+    },
+  };
+  const { admin, stop } = await startTestServer({ ca, etcdClient, serviceAccounts: { signingKey } });
+  t.teardown(stop);
+  faults.isLagging = true;
+  return { admin, faults, flush: () => flushes.forEach((flush) => flush()) };
+}
+
+const none = /^$/;
+const sets = '/apis/apps/v1/namespaces/default/replicasets';
+const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+
+type Request = Parameters<RestClient['request']>;
+
+/** Returns a request for the object `a`. The few values make many writes no-ops, at least for an outdated object. */
+function randomRequest(random: Random, collection: string): Request {
+  const path = `${collection}/a`;
+  const value = random.below(2);
+  const labels = { value: `${value}` };
+  const metadata = { name: 'a', labels, finalizers: random.below(4) === 0 ? ['example.com/hold'] : [] };
+  const pod = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'a', image: 'a' }] } };
+  const spec = { selector: { matchLabels: { app: 'a' } }, template: pod };
+  const body =
+    collection === sets
+      ? { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }
+      : { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
+  const query = random.below(5) === 0 ? '?dryRun=All' : '?';
+  const merge = (to: string, body: object): Request => [
+    'PATCH',
+    to + query,
+    { body, contentType: 'application/merge-patch+json' },
+  ];
+  const test = [{ op: 'test', path: '/metadata/labels', value: labels }];
+  const requests: Request[] = [
+    ['GET', path],
+    ['GET', collection],
+    ['GET', `${path}/scale`],
+    ['POST', collection + query, { body }],
+    ['PUT', path + query, { body }],
+    ['PATCH', `${path}${query}&fieldManager=m${value}`, { body, contentType: 'application/apply-patch+yaml' }],
+    ['PATCH', path + query, { body: test, contentType: 'application/json-patch+json' }],
+    merge(path, { metadata }),
+    merge(`${path}/scale`, { spec: { replicas: value } }),
+    merge(`${path}/status`, { status: { replicas: value } }),
+    ['DELETE', path + query],
+    ['DELETE', path + query],
+    ['DELETE', `${collection}${query}&labelSelector=value=${value}`],
+  ];
+  return requests[random.below(requests.length)]!;
+}
+
+/** Returns the response without the values that differ from one cluster to another. */
+async function outcomeOf(client: RestClient, request: Request): Promise<string> {
+  const { status, text } = await client.request(...request);
+  const varying = /^(uid|resourceVersion|managedFields|\w+Timestamp)$/;
+  if (status >= 400) return `${status}`;
+  return `${status} ${JSON.stringify(JSON.parse(text), (key, value: unknown) => (varying.test(key) ? key : value))}`;
+}
+
+void t.test('three servers with lagging caches answer like a single server', async (t) => {
+  const etcd = new MemoryEtcd();
+  const single = await startLagging(t, new MemoryEtcd(), none);
+  const servers = await Promise.all([1, 2, 3].map(() => startLagging(t, etcd, /replicasets|\/leases/)));
+  for (const [seed, collection] of [sets, leases].entries()) {
+    const random = seededRandom(seed);
+    const differences: string[][] = [];
+    for (let step = 0; step < 400 && differences.length === 0; step++) {
+      const request = randomRequest(random, collection);
+      const { admin, faults, flush } = servers[random.below(servers.length)]!;
+      if (random.below(8) === 0) flush();
+      faults.losesDelete = random.below(8) === 0;
+      const [found, wanted] = await Promise.all([outcomeOf(admin, request), outcomeOf(single.admin, request)]);
+      if (found !== wanted) differences.push([`step ${step}: ${request[0]} ${request[1]}`, found, wanted]);
+    }
+    t.strictSame(differences, [], collection);
+  }
+});
