@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap';
+import type { KubeObject } from '../api/meta/kube-object.ts';
 import { sleep } from '../base/clock.ts';
 import { seededRandom, type Random } from '../base/random.ts';
 import type { RestClient } from '../client/rest-client.ts';
@@ -114,4 +115,25 @@ void t.test('three servers with lagging caches answer like a single server', asy
     }
     t.strictSame(differences, [], collection);
   }
+});
+
+/** Starts two servers on one store. The cache of `b` has a new object, and lags from then on. */
+async function startWithCached(t: Test, collection: string, name = 'a') {
+  const etcd = new MemoryEtcd();
+  const { admin: a } = await startLagging(t, etcd, none);
+  const { admin: b, faults } = await startLagging(t, etcd, new RegExp(`/${collection.split('/').at(-1)}/`));
+  const create = async (): Promise<KubeObject> =>
+    (await a.request('POST', collection, { body: { metadata: { name } } })).json;
+  await create();
+  await b.request('GET', collection);
+  return { a, b, faults, create, path: `${collection}/${name}` };
+}
+
+void t.test('a delete whose request is lost does not take an earlier deletion for its own', async (t) => {
+  const { a, b, faults, create, path } = await startWithCached(t, '/api/v1/namespaces/default/secrets');
+  await a.request('DELETE', path);
+  await create();
+  faults.losesDelete = true;
+  t.equal((await b.request('DELETE', path)).status, 200);
+  t.equal((await a.request('GET', path)).status, 404);
 });

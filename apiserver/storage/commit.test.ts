@@ -21,7 +21,7 @@ async function storeLosing(
   const client = etcd.client();
   let writes = 0;
   const write: EtcdClient['write'] = async (request) => {
-    if (writes++ >= losses) return client.write(request);
+    if (request.operations.length === 0 || writes++ >= losses) return client.write(request);
     await lose(() => client.write(request));
     throw new EtcdError('unknown-outcome', 'connection lost');
   };

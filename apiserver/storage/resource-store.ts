@@ -170,8 +170,9 @@ export class ResourceStore {
 
   /**
    * A read-modify-write that retries on a conflict. It starts from the cached version. If `change` then throws or
-   * changes nothing, it retries only if a newer version exists, because `change` may call webhooks. The object keeps
-   * its lease unless `lease` is given.
+   * changes nothing, it retries only if a newer version exists, because `change` may call webhooks. A delete checks
+   * that too: after a lost response, it could take an earlier deletion for its own. The object keeps its lease unless
+   * `lease` is given.
    */
   async update(key: string, change: Decide, lease?: string): Promise<ChangeResult> {
     let current = this.cache.ready ? this.cache.get(key) : undefined;
@@ -182,7 +183,7 @@ export class ResourceStore {
     }
     for (;;) {
       const outcome = await outcomeOf(change, current);
-      if (!isLatest && ('error' in outcome || outcome.object === current?.object)) {
+      if (!isLatest && ('error' in outcome || outcome.object === current?.object || outcome.object === 'delete')) {
         const latest = await this.read(key);
         if (latest?.modRevision !== current?.modRevision) {
           current = latest;
