@@ -137,3 +137,18 @@ void t.test('a delete whose request is lost does not take an earlier deletion fo
   t.equal((await b.request('DELETE', path)).status, 200);
   t.equal((await a.request('GET', path)).status, 404);
 });
+
+void t.test('a token is for the current service account and bound object', async (t) => {
+  const accounts = '/api/v1/namespaces/default/serviceaccounts';
+  const mint = (b: RestClient, spec: object, uid?: string) =>
+    b.request('POST', `${accounts}/a/token`, { body: { metadata: { uid }, spec } });
+  for (const collection of [accounts, '/api/v1/namespaces/default/secrets']) {
+    const { a, b, create, path } = await startWithCached(t, collection);
+    await a.request('POST', accounts, { body: { metadata: { name: 'a' } } });
+    await a.request('DELETE', path);
+    const uid = (await create()).metadata?.uid;
+    const boundObjectRef = { apiVersion: 'v1', kind: 'Secret', name: 'a', uid };
+    const { status } = await (collection === accounts ? mint(b, {}, uid) : mint(b, { boundObjectRef }));
+    t.equal(status, 201, collection);
+  }
+});

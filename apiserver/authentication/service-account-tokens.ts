@@ -184,7 +184,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const spec = (request['spec'] ?? {}) as TokenRequestSpec;
     const errors = validate(spec);
     if (errors.length > 0) throw newInvalid({ group: 'authentication.k8s.io', kind: 'TokenRequest' }, '', errors);
-    const account = await this.#options.store.get('', 'serviceaccounts', namespace, name);
+    const account = await this.#options.store.getNow('', 'serviceaccounts', namespace, name);
     if (account === undefined) throw newNotFound({ group: '', resource: 'serviceaccounts' }, name);
     const uid = account.metadata?.uid ?? '';
     if (request.metadata?.uid && request.metadata.uid !== uid) {
@@ -288,7 +288,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     }
     const { store } = this.#options;
     const resource = { group: '', resource: kind.resource };
-    const object = await store.get('', kind.resource, kind.namespaced ? namespace : '', ref.name ?? '');
+    const object = await store.getNow('', kind.resource, kind.namespaced ? namespace : '', ref.name ?? '');
     if (object === undefined) throw newNotFound(resource, ref.name ?? '');
     const uid = object.metadata?.uid ?? '';
     const { serviceAccountName, nodeName } = (object['spec'] ?? {}) as Record<string, string | undefined>;

@@ -301,6 +301,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
     list: (group, resource, namespace) => store.list(group, resource, namespace),
     get: (group, resource, namespace, name) => store.get(group, resource, namespace, name),
     getCached: (...asked) => store.getCached(...asked),
+    getNow: (...asked) => store.getNow(...asked),
     ensure: (...asked) => store.ensure(...asked),
     update: async (_group, _resource, object) => {
       updated.push(object);

@@ -94,8 +94,14 @@ export class InternalObjectStore implements ObjectStore {
     if (entry === undefined) return undefined;
     const { prefix, store } = this.#services().storageOf(entry);
     const key = keyOf(entry, prefix, namespace, name);
-    // The cache may lack a very new object, so look in the store, too.
     const found = (store.cache.ready ? store.cache.get(key) : undefined) ?? (await store.read(key));
+    return found && inRequestedVersion(entry, found).object;
+  }
+
+  async getNow(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined> {
+    const entry = this.#entry(group, resource);
+    const { prefix, store } = this.#services().storageOf(entry);
+    const found = await store.read(keyOf(entry, prefix, namespace, name));
     return found && inRequestedVersion(entry, found).object;
   }
 

@@ -8,6 +8,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 export interface ObjectStore {
   /** lists from the watch cache; throws if it is not filled yet. Never change the objects, because they are shared */
   list(group: string, resource: string, namespace?: string, version?: string): Promise<readonly KubeObject[]>;
+  /** reads from the watch cache, which may be outdated, and from the store if the cache lacks the object */
   get(
     group: string,
     resource: string,
@@ -17,6 +18,8 @@ export interface ObjectStore {
   ): Promise<KubeObject | undefined>;
   /** like `get`, but only from the watch cache, which may lack a very new object. Throws if it is not filled yet */
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
+  /** like `get`, but the result includes all acknowledged writes */
+  getNow(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
   /** returns the resource of a built-in or custom kind */
   infoOfKind?(group: string, version: string, kind: string): ResourceInfo | undefined;
   /** creates the object if the name is free, and returns whether it did */

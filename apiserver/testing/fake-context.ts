@@ -105,6 +105,9 @@ export class FakeStore implements ObjectStore {
   get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined> {
     return Promise.resolve(this.getCached(group, resource, namespace, name));
   }
+  getNow(...place: Parameters<FakeStore['get']>): Promise<KubeObject | undefined> {
+    return this.get(...place);
+  }
   async ensure(group: string, resource: string, object: KubeObject): Promise<boolean> {
     const { namespace = '', name = '' } = object.metadata ?? {};
     if ((await this.get(group, resource, namespace, name)) !== undefined) return false;

@@ -10,6 +10,7 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
     list,
     get: (...of) => store.get(...of),
     getCached: (...of) => store.getCached(...of),
+    getNow: (...of) => store.getNow(...of),
     infoOfKind: (...of) => store.infoOfKind?.(...of),
     ensure: (...of) => store.ensure(...of),
     update: (...of) => store.update(...of),
