@@ -152,3 +152,14 @@ void t.test('a token is for the current service account and bound object', async
     t.equal(status, 201, collection);
   }
 });
+
+void t.test('a namespace accepts objects as soon as it is created again', async (t) => {
+  const { a, b, create, path } = await startWithCached(t, '/api/v1/namespaces');
+  const post = async () => (await b.request('POST', `${path}/secrets`, { body: { metadata: { name: 's' } } })).status;
+  const deleted = (await a.request('DELETE', path)).json;
+  await b.request('GET', '/api/v1/namespaces');
+  t.equal(await post(), 403);
+  await a.request('PUT', `${path}/finalize`, { body: { ...deleted, spec: {} } });
+  await create();
+  t.equal(await post(), 201);
+});

@@ -7,6 +7,9 @@ import { isNamespaceObject } from '../matching.ts';
 
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
+const isActive = (found: Namespace | undefined): boolean =>
+  found !== undefined && found.metadata?.deletionTimestamp === undefined && found.status?.phase !== 'Terminating';
+
 /** Refuses to create objects in a missing or terminating namespace, and to delete the `immortal` namespaces. */
 export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceLifecycle',
@@ -16,9 +19,11 @@ export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
       throw refusal(request, 'this namespace may not be deleted');
     }
     if (operation !== 'CREATE' || !entry.info.namespaced) return;
-    const found = (await store.get('', 'namespaces', '', namespace)) as Namespace | undefined;
+    if (isActive(await store.get('', 'namespaces', '', namespace))) return;
+    // the cache may still show an earlier namespace of this name, and controllers do not retry after this refusal
+    const found = await store.getNow('', 'namespaces', '', namespace);
     if (found === undefined) throw newNotFound({ group: '', resource: 'namespaces' }, namespace);
-    if (found.metadata?.deletionTimestamp === undefined && found.status?.phase !== 'Terminating') return;
+    if (isActive(found)) return;
     const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
     const error = refusal(request, why);
     const message = `namespace ${namespace} is being terminated`;
