@@ -1,4 +1,5 @@
 import type { Aggregator } from './aggregation/aggregator.ts';
+import { customResourceDefinition } from '../api/kinds/apiextensions/custom-resource-definition.ts';
 import { newMethodNotAllowed } from '../api/meta/status.ts';
 import type { ReviewEndpoint } from './authorization/reviews.ts';
 import { bind } from './endpoints/subresources/binding.ts';
@@ -118,9 +119,9 @@ const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: 
 /** Handles a request for a resource. Returns false if there is no such resource. */
 async function answerResource(options: DispatchOptions, ctx: RequestContext): Promise<boolean> {
   const { group, version, resource, subresource, namespace, verb } = ctx.info;
-  const { services, catalog } = options;
+  const { services } = options;
   if (verb === 'proxy' || options.enables?.(group, version, resource) === false) return false;
-  const entry = await findEntry(catalog, group, version, resource);
+  const entry = await findEntry(options, ctx.info);
   if (entry === undefined) return answerUnstored(options, ctx);
   const { namespaced } = entry.info;
   if (entry.deprecation !== undefined) {
@@ -144,10 +145,7 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
   return true;
 }
 
-/**
- * Waits until all CRDs are loaded, or throws 503. Without this wait, the server could return 404 for a custom object
- * that exists, and the garbage collector would then delete that object's dependents.
- */
+/** Waits briefly for the latest CRDs, for discovery. Throws 503 if none have been loaded yet. */
 export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   if (!(await catalog.synced())) throw unavailable(notInstalled);
   await catalog.catchUp();
@@ -155,17 +153,17 @@ export async function catchUp(catalog: ResourceCatalog): Promise<void> {
 
 /**
  * Finds the resource. If it is unknown and its group contains a dot, as all custom groups do, its CRD may have just
- * been created through another server. In that case we catch up with the store and look again.
+ * been created through another server. In that case we catch up with the store, or throw 503, and look again.
+ * A 404 for an object that exists would make the garbage collector delete the object's dependents.
  */
 async function findEntry(
-  catalog: ResourceCatalog,
-  group: string,
-  version: string,
-  resource: string,
+  { catalog, services }: DispatchOptions,
+  { group, version, resource }: RequestInfo,
 ): Promise<ResourceEntry | undefined> {
   const known = catalog.entryFor(group, version, resource);
   if (known !== undefined || !group.includes('.') || catalog.servedInfo(group, version, resource)) return known;
-  await catchUp(catalog);
+  if (!(await catalog.synced())) throw unavailable(notInstalled);
+  await services.storageOf(customResourceDefinition).reader.catchUpOrFail();
   return catalog.entryFor(group, version, resource);
 }
 

@@ -6,6 +6,7 @@ import type { RestClient } from '../client/rest-client.ts';
 import { startTestServer } from '../testing/api-server.ts';
 import { TestCa } from '../testing/certificates.ts';
 import { EtcdError, type EtcdClient } from './storage/etcd-client.ts';
+import { cronTabs, definitionsPath, waitServed } from './testing/custom-definitions.ts';
 import { MemoryEtcd } from './testing/memory-etcd.ts';
 
 const ca = await TestCa.make();
@@ -162,4 +163,17 @@ void t.test('a namespace accepts objects as soon as it is created again', async 
   await a.request('PUT', `${path}/finalize`, { body: { ...deleted, spec: {} } });
   await create();
   t.equal(await post(), 201);
+});
+
+void t.test('a custom object is not reported missing while its definition is on its way to the cache', async (t) => {
+  const etcd = new MemoryEtcd();
+  const { admin: a } = await startLagging(t, etcd, none);
+  const { admin: b, faults } = await startLagging(t, etcd, /customresourcedefinitions/);
+  faults.progressDelayMs = 1_000;
+  await a.request('POST', definitionsPath, { body: cronTabs() });
+  await waitServed(a, 'crontabs.stable.example.com');
+  const collection = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+  const body = { apiVersion: 'stable.example.com/v1', kind: 'CronTab', metadata: { name: 'a' } };
+  t.equal((await a.request('POST', collection, { body })).status, 201);
+  t.match(`${(await b.request('GET', `${collection}/a`)).status}`, /^(200|503)$/);
 });

@@ -39,7 +39,7 @@ export class ResourceCatalog {
     this.#source = source;
   }
 
-  /** Waits for the latest definitions. Call it before answering 404: another server may already serve the resource. */
+  /** Waits briefly for the latest definitions, because another server may already serve their resources. */
   catchUp(): Promise<void> {
     return this.#source.catchUp();
   }
