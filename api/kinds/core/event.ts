@@ -1,4 +1,3 @@
-import { nameOf } from '../../columns/cell-text.ts';
 import { fieldAt, fieldPaths, metadataLabels, type FieldLabels } from '../../meta/fields.ts';
 import type { Event } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
@@ -25,27 +24,7 @@ export const event = kind<Event>({
   ignoresPropagation: true,
   validate: validateCoreEvent,
   validateUpdate: validateCoreEvent,
-  columns: {
-    cells: (event, nowMs) =>
-      eventCells(
-        {
-          name: nameOf(event),
-          first: event.firstTimestamp,
-          last: event.lastTimestamp,
-          eventTime: event.eventTime,
-          series: event.series,
-          count: event.count,
-          about: event.involvedObject,
-          component: event.source?.component || event.reportingComponent,
-          host: event.source?.host || event.reportingInstance,
-          type: event.type,
-          reason: event.reason,
-          message: event.message,
-        },
-        nowMs,
-      ),
-    texts: eventTexts,
-  },
+  columns: { cells: eventCells, texts: eventTexts },
   fieldLabels: {
     ...metadataLabels,
     ...subjectLabels('involvedObject'),

@@ -1,7 +1,7 @@
 import { normalizeObject } from '../../codec/body.ts';
-import { nameOf } from '../../columns/cell-text.ts';
 import { fieldAt, fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import type { KubeObject } from '../../meta/kube-object.ts';
+import type { Event as CoreEvent } from '../../types/core-v1.ts';
 import type { Event } from '../../types/events-v1.ts';
 import { eventCells, eventTexts } from '../core/event-cells.ts';
 import { validateEvent, validateEventUpdate } from '../core/event-validation.ts';
@@ -21,7 +21,7 @@ const fieldNames: readonly (readonly [newer: string, older: string])[] = [
 const toOlder = new Map(fieldNames);
 const toNewer = new Map(fieldNames.map(([newer, older]) => [older, newer]));
 
-const renamed = (object: KubeObject, names: ReadonlyMap<string, string>, apiVersion: string): KubeObject => ({
+const renamed = (object: object, names: ReadonlyMap<string, string>, apiVersion: string): KubeObject => ({
   ...Object.fromEntries(Object.entries(object).map(([field, value]) => [names.get(field) ?? field, value])),
   apiVersion,
 });
@@ -51,24 +51,7 @@ export const event = kind<Event>({
     fromStored: (object) => withoutEmptyReporter(renamed(object, toNewer, 'events.k8s.io/v1')),
   },
   columns: {
-    cells: (event, nowMs) =>
-      eventCells(
-        {
-          name: nameOf(event),
-          first: event.deprecatedFirstTimestamp,
-          last: event.deprecatedLastTimestamp,
-          eventTime: event.eventTime,
-          series: event.series,
-          count: event.deprecatedCount,
-          about: event.regarding,
-          component: event.deprecatedSource?.component || event.reportingController,
-          host: event.deprecatedSource?.host || event.reportingInstance,
-          type: event.type,
-          reason: event.reason,
-          message: event.note,
-        },
-        nowMs,
-      ),
+    cells: (event, nowMs) => eventCells(renamed(event, toOlder, 'v1') as unknown as CoreEvent, nowMs),
     texts: eventTexts,
   },
   fieldLabels: {
