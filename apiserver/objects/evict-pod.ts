@@ -75,8 +75,7 @@ function unchanged(wanted: DeleteOptions, { metadata }: Pod): DeleteOptions {
 
 async function budgetsIn({ namespace, services }: ObjectWrite): Promise<PodDisruptionBudget[]> {
   const { prefix, reader } = services.storageOf(podDisruptionBudget);
-  const query = { limit: 0, continue: '', resourceVersion: undefined, match: undefined };
-  const { items } = await reader.list({ ...query, prefix: `${prefix}${namespace}/` });
+  const items = await reader.latest(`${prefix}${namespace}/`);
   return items.map(({ object }) => object as unknown as PodDisruptionBudget);
 }
 

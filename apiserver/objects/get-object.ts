@@ -1,9 +1,7 @@
-import { newNotFound, newTooLargeResourceVersion } from '../../api/meta/status.ts';
+import { newNotFound } from '../../api/meta/status.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import type { ObjectPlace } from './object-write.ts';
-
-const freshnessTimeoutMs = 3_000;
 
 export const keyOfPlace = ({ entry, storage, namespace, name }: ObjectPlace): string =>
   keyOf(entry, storage.prefix, namespace, name);
@@ -19,12 +17,10 @@ export async function getObject(place: ObjectPlace, resourceVersion?: number): P
 }
 
 async function read(place: ObjectPlace, resourceVersion: number | undefined): Promise<CachedObject | undefined> {
-  const { store } = place.storage;
+  const { store, reader } = place.storage;
   const key = keyOfPlace(place);
   if (resourceVersion === undefined || !store.cache.ready) return store.read(key);
-  if (resourceVersion > 0 && !(await store.cache.waitFor(resourceVersion, freshnessTimeoutMs))) {
-    throw newTooLargeResourceVersion(String(resourceVersion), String(store.cache.revision));
-  }
+  if (resourceVersion > 0) await reader.reach(resourceVersion);
   // the cache lacks objects that it cannot decrypt, but they must not look deleted
   return store.cache.unreadable(key) === undefined ? store.cache.get(key) : store.read(key);
 }

@@ -79,8 +79,7 @@ export class InternalObjectStore implements ObjectStore {
   async listNow(group: string, resource: string): Promise<readonly WithMetadata[]> {
     const entry = this.#entry(group, resource);
     const { prefix, reader } = this.#services().storageOf(entry);
-    const query = { prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined };
-    return (await reader.list(query)).items;
+    return reader.latest(prefix);
   }
 
   async get(

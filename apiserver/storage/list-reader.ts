@@ -40,7 +40,7 @@ interface Found {
 /** the maximum number of cached results */
 const foundMax = 32;
 
-/** how long a list request waits for the cache to reach the required resourceVersion */
+/** how long a request waits for the cache to reach the required resourceVersion */
 const freshnessTimeoutMs = 3_000;
 /** how long the first list request for a resource waits for the cache to be filled */
 const fillingTimeoutMs = 500;
@@ -84,12 +84,23 @@ export class ListReader {
     if (wanted !== undefined && wanted > 0) {
       // A request that has a `limit` and a resourceVersion, but no `match`, is treated as `Exact`.
       if (match === 'Exact' || (match === undefined && query.limit > 0)) return this.#atVersion(query, wanted);
-      if (await this.#cache.waitFor(wanted, freshnessTimeoutMs)) return this.#fromCache(query);
-      throw newTooLargeResourceVersion(String(wanted), String(this.#cache.revision));
+      await this.reach(wanted);
+      return this.#fromCache(query);
     }
     if (wanted === 0 && this.#cache.ready) return this.#fromCache(query);
     if (wanted === undefined && (await this.catchUp())) return this.#fromCache(query);
     return this.#fromStore(query, query.prefix, 0);
+  }
+
+  /** Returns all objects below `prefix`, with all acknowledged writes. */
+  async latest(prefix: string): Promise<readonly CachedObject[]> {
+    return (await this.list({ prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined })).items;
+  }
+
+  /** Waits until the cache has reached a version that a client asks for. Throws if that takes too long. */
+  async reach(revision: number): Promise<void> {
+    if (await this.#cache.waitFor(revision, freshnessTimeoutMs)) return;
+    throw newTooLargeResourceVersion(String(revision), String(this.#cache.revision));
   }
 
   /** Resolves with true once the cache has all writes that were acknowledged before this call. */
@@ -123,11 +134,7 @@ export class ListReader {
    */
   async #holdsAllOfStore(): Promise<boolean> {
     if (!(await this.#cache.waitFor(0, freshnessTimeoutMs))) return false;
-    const { items } = await this.#fromStore(
-      { prefix: this.#cache.prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined },
-      this.#cache.prefix,
-      0,
-    );
+    const items = await this.latest(this.#cache.prefix);
     const newest = items.reduce((max, item) => Math.max(max, item.modRevision), 0);
     return this.#cache.waitFor(newest, freshnessTimeoutMs);
   }

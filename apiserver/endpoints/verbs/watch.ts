@@ -1,13 +1,7 @@
 import { untilAborted } from '../../../base/abort.ts';
 import { systemRandom } from '../../../base/random.ts';
 import { Slices } from '../../../base/time/slices.ts';
-import {
-  newExpired,
-  newNotAcceptable,
-  newStorageReadError,
-  newTooLargeResourceVersion,
-  type StatusError,
-} from '../../../api/meta/status.ts';
+import { newExpired, newNotAcceptable, newStorageReadError, type StatusError } from '../../../api/meta/status.ts';
 import type { ReplyStream } from '../../request/reply.ts';
 import type { CachedObject } from '../../storage/cached-object.ts';
 import type { CacheEvent } from '../../storage/event-ring.ts';
@@ -28,7 +22,6 @@ import { WatchStream, type Frame } from './watch-stream.ts';
  */
 const watchTimeoutSecondsMin = 1_800;
 const bookmarkPeriodMs = 60_000;
-const freshnessTimeoutMs = 3_000;
 
 interface Start {
   /** the objects that exist at the start, before the selector is applied */
@@ -101,18 +94,10 @@ function* initialFrames(start: Start, options: ListOptions, frames: WatchFrames)
 }
 
 /** Waits until the cache is recent enough for the watch to start. */
-async function prepare({ storage }: ResourceRequest, options: ListOptions): Promise<void> {
-  const { cache } = storage.store;
-  const { resourceVersion } = options;
-  if (resourceVersion === undefined) {
-    await storage.reader.catchUpOrFail();
-    return;
-  }
+function prepare({ storage }: ResourceRequest, { resourceVersion, sendInitialEvents }: ListOptions): Promise<void> {
+  if (resourceVersion === undefined) return storage.reader.catchUpOrFail();
   // A watch that sends no initial events may begin at a future version, so it need not wait for that version.
-  const atLeast = options.sendInitialEvents === true ? resourceVersion : 0;
-  if (!(await cache.waitFor(atLeast, freshnessTimeoutMs))) {
-    throw newTooLargeResourceVersion(String(resourceVersion), String(cache.revision));
-  }
+  return storage.reader.reach(sendInitialEvents === true ? resourceVersion : 0);
 }
 
 /** Refuses a streamed list that would lack unreadable objects, because its client would take them for deleted. */
