@@ -1,4 +1,8 @@
+import { spawn } from 'node:child_process';
+import { closeSync, openSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import t from 'tap';
+import { hasProc, processStateOf } from '../base/system/process-table.ts';
 import { Cluster } from './local-cluster.ts';
 import { setReplicaRole } from './members/replica-roles.ts';
 import { parseClusterConfig } from './state/config/cluster-config.ts';
@@ -11,4 +15,22 @@ void t.test('a signal to a removed replica advises `member add`', async (t) => {
     await t.rejects(cluster[action]('replica-3'), { message: /`kuorum member add replica-3`/ });
     await t.rejects(cluster[action]('replica-2'), { message: /`kuorum start replica-2`/ });
   }
+});
+
+void t.test('stopping a cluster ends its namespaces, even if run/ is deleted', { skip: !hasProc }, async (t) => {
+  const dir = t.testdir({ own: { run: { ground: {} } }, other: { run: { ground: {} } } });
+  const [own, other] = ['own', 'other'].map((name) => {
+    const log = openSync(join(dir, name, 'run', 'ground', 'log'), 'a');
+    const init = spawn('sleep', ['600'], { stdio: ['ignore', log, log] });
+    t.teardown(() => void init.kill('SIGKILL'));
+    closeSync(log);
+    rmSync(join(dir, name, 'run'), { recursive: true });
+    return init.pid!;
+  });
+  const cluster = new Cluster(saveState({ ...parseClusterConfig('', 'c'), dataDir: join(dir, 'own') }));
+  await cluster.stop(['front']);
+  t.not(processStateOf(own!), 'gone', 'stopping one component leaves them');
+  await cluster.stop();
+  t.equal(processStateOf(own!), 'gone');
+  t.not(processStateOf(other!), 'gone');
 });

@@ -17,7 +17,7 @@ import { killComponent, pauseComponent, resumeComponent } from './processes/comp
 import { haltsFile, isInFleet, setHalt, type Halt } from './processes/fleet.ts';
 import { checkRunFiles, everyComponent, linesOfLastRun, stateOf, type ComponentState } from './processes/processes.ts';
 import { startComponent } from './processes/real-nodes.ts';
-import { stopComponents } from './processes/stop-components.ts';
+import { endLostNamespaces, stopComponents } from './processes/stop-components.ts';
 import { checkConfig } from './plan/check-config.ts';
 import { observe } from './plan/observe.ts';
 import { layoutDuring, plan, type Plan } from './plan/plan.ts';
@@ -128,10 +128,11 @@ export class Cluster {
   }
 
   /** Stops components gracefully, by default all. After `graceMs`, kills those that still run. */
-  async stop(names: readonly string[] = everyComponent(this.layout).reverse(), graceMs?: number): Promise<void> {
-    const processes = names.filter((name) => !this.#halt(name, 'stopped'));
+  async stop(names?: readonly string[], graceMs?: number): Promise<void> {
+    const processes = (names ?? everyComponent(this.layout).reverse()).filter((name) => !this.#halt(name, 'stopped'));
     if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
     if (processes.includes(fleetName)) rmSync(haltsFile(this.layout), { force: true }); // a new fleet runs all nodes
+    if (names === undefined) await endLostNamespaces(this.layout);
   }
 
   /**

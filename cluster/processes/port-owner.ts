@@ -12,12 +12,15 @@ export interface PortOwner {
 
 const allPids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);
 
-/** Derives a component's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
-function clusterOf(pid: number): string | undefined {
+const componentLog = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?( \(deleted\))?$/;
+const namespacesLog = /^(.+)\/run\/ground\/log( \(deleted\))?$/;
+
+/** Derives a process's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
+function clusterOf(pid: number, logPath = componentLog): string | undefined {
   try {
     const stdout = `/proc/${pid}/fd/1`;
     const log = readlinkSync(stdout);
-    const [, cluster, deleted] = /^(.+)\/logs\/[\w-]+\.log(?:\.1)?( \(deleted\))?$/.exec(log) ?? [];
+    const [, cluster, deleted] = logPath.exec(log) ?? [];
     if (cluster === undefined) return undefined;
     // compare the files, because for a process in a container, this path may name another cluster's log
     if (deleted === undefined) return isSameFile(log, stdout) ? cluster : undefined;
@@ -51,6 +54,13 @@ export function componentPids(dataDir: string): Map<string, number> {
   }
   return pids;
 }
+
+/** Searches all processes for those that keep the namespaces of a cluster's nodes alive. Needs /proc. */
+export const namespacePids = (dataDir: string): number[] =>
+  allPids().filter((pid) => {
+    const cluster = clusterOf(pid, namespacesLog);
+    return cluster !== undefined && isSameFile(cluster, dataDir);
+  });
 
 /** Asks lsof, because macOS has no /proc. */
 function askLsof(port: number): PortOwner | undefined {

@@ -1,8 +1,11 @@
+import { hasProc } from '../../base/system/process-table.ts';
+import { signalAll } from '../../base/system/signal-all.ts';
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { podShutdownMs } from '../state/layout/kubelet-configuration.ts';
 import { routerName, type Layout } from '../state/layout/layout.ts';
+import { namespacePids } from './port-owner.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
@@ -47,6 +50,13 @@ export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGrace
   if (layout.nodes.some(({ name }) => namespaces.initOf(name).pid !== undefined)) return;
   await stopProcesses(layout, [routerName], graceMs);
   await namespaces.end();
+}
+
+/** Ends the namespaces, and so the containers, that outlive a stopped cluster because their run files were deleted. */
+export async function endLostNamespaces(layout: Layout): Promise<void> {
+  const pids = hasProc ? namespacePids(layout.dataDir) : [];
+  signalAll(pids, 'SIGKILL');
+  await Promise.all(pids.map(untilGone));
 }
 
 /** A script that sends SIGTERM to all processes in a node, and waits up to 5 s until only init and itself are left. */
