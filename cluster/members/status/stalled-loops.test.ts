@@ -47,3 +47,17 @@ void t.test('deniedLoops reports a loop whose own user may not write its Lease',
   t.strictSame(await blocked(false, 403), ['kube-scheduler']);
   t.strictSame(await blocked(true, 409), [], 'its holder has just renewed it');
 });
+
+void t.test('deniedLoops reports the controllers if stored Secrets cannot be read', async (t) => {
+  const loops = (reason: string) => {
+    async function request<T>(_method: string, path: string): Promise<T> {
+      if (path.startsWith('/api/v1/secrets?')) throw new ApiError(500, reason, 'no key for default/a');
+      return { status: { allowed: true } } as T;
+    }
+    return deniedLoops(() => ({ request }), {}, []);
+  };
+  t.match(await loops('StorageReadError'), [
+    { name: /^kube-controller-manager$/, why: /no key for default\/a.*--encryption-provider-config/ },
+  ]);
+  t.strictSame(await loops('InternalError'), []);
+});

@@ -3,7 +3,7 @@ import type { Lease } from '../../../api/types/coordination-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { ifFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import type { StalledLoop } from '../../../client/stalled-loop.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import { ApiError, type KubeClient } from '../../../client/types.ts';
 import { everyPlace, type Layout } from '../../state/layout/layout.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
 import { askTimeoutMs } from './api-readiness.ts';
@@ -73,8 +73,22 @@ async function refusalOf(client: Requester, { name }: Loop): Promise<StalledLoop
   }
 }
 
+/** Reports stored objects of the commonly encrypted kinds that cannot be read. The controllers wait for their list. */
+export async function unreadableObjects(client: Requester): Promise<StalledLoop[]> {
+  for (const kind of ['secrets', 'configmaps']) {
+    // the selector matches nothing, so the answer is small
+    const path = `/api/v1/${kind}?resourceVersion=0&labelSelector=kuorum.dev/none`;
+    const error = await client.request('GET', path, undefined, timeoutSignal(askTimeoutMs)).catch((e: unknown) => e);
+    if (!(error instanceof ApiError) || error.reason !== 'StorageReadError') continue;
+    const why = `the API server ${error.message}. Put the earlier key back into the file of --encryption-provider-config, or delete the objects as in docs/reference/security.md`;
+    return [{ name: 'kube-controller-manager', why, repair: 'kuorum down && kuorum up' }];
+  }
+  return [];
+}
+
 /**
- * Reports the control loops that roles or admission keep from working. Skips those that another program has taken over.
+ * Reports the control loops that roles, admission or unreadable objects keep from working. Skips the roles and Leases
+ * of those that another program has taken over.
  * `clientAs` returns a client that acts as a user, or as the admin.
  */
 export async function deniedLoops(
@@ -87,7 +101,7 @@ export async function deniedLoops(
     const denied = await denialOf(clientAs(), loop);
     return denied.length > 0 ? denied : refusalOf(clientAs(`system:${loop.name}`), loop);
   });
-  return (await Promise.all(answers)).flat();
+  return (await Promise.all([...answers, unreadableObjects(clientAs())])).flat();
 }
 
 /** Returns a status's stalled loops, plus `deniedLoops`. `kuorum status` skips that check, as programs poll it. */

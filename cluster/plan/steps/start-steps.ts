@@ -10,6 +10,7 @@ import { replicaNamed } from '../../state/layout/layout.ts';
 import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
 import { findState, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
+import { storeWarnings } from '../start/store-warnings.ts';
 import { removeFence } from '../../members/recovery-fence.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
 import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/first-objects.ts';
@@ -148,7 +149,12 @@ export const wait: StepKind<{ components: readonly { component: string; was: Run
 
 export const objects: StepKind = {
   text: () => "create the cluster's own objects where they are missing",
-  perform: (_, { layout, client, isNew, say }) => ensureFirstObjects(client(), loadState(layout.dataDir), isNew, say),
+  async perform(_, { layout, client, isNew, starts, say }) {
+    const now = loadState(layout.dataDir);
+    const warnings = isNew ? [] : storeWarnings(now, client(), [...starts.keys()]);
+    await ensureFirstObjects(client(), now, isNew, say);
+    for (const warning of await warnings) say(`Warning: ${warning}`);
+  },
 };
 
 export const nodes: StepKind = {
