@@ -88,6 +88,9 @@ void t.test(
       named: ['fd00::1', 'a.example'],
     });
     t.throws(() => listeningOf({ address: ['a.example:6445'] }, 6443), /without a port/);
+    for (const host of ['0.0.0.0', '::', '[::]', '192.168.1', '10.0.0.256', 'fd00:1', 'a..example', '-'])
+      t.throws(() => listeningOf({ address: [host] }, 6443), /at which other machines reach this one/, host);
+    t.strictSame(listeningOf({}, 6443, { port: 1, named: ['0.0.0.0'] }).named, ['0.0.0.0'], 'a stored one stays');
     t.throws(() => listeningOf({ port: 70_000 }, 6443), /from 1 to 65535/);
     t.end();
   },

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
@@ -52,14 +53,20 @@ export function machineName({ name }: MachineChoices, host = hostname()): string
   );
 }
 
+/** False for the wildcard addresses 0.0.0.0 and ::, and for a mistyped address such as 192.168.1. */
+const canBeDialed = (host: string): boolean =>
+  isIP(host) === 0 ? /^(\w[\w-]*\.)*(?!\d+\.?$)\w[\w-]*\.?$/.test(host) : /[^0.:]/.test(host);
+
 export function listeningOf({ port, address }: MachineChoices, apiPort: number, before?: Listening): Listening {
   if (process.platform !== 'linux') throw new UserError('a cluster of several machines needs Linux on every machine');
-  const named = address?.map((host) => host.replace(/^\[(.*)\]$/, '$1')) ?? before?.named ?? [];
-  const wrong = named.find((host): boolean => !isHost(host) || /^[^:]*:\d+$/.test(host));
+  const named = address?.map((host) => host.replace(/^\[(.*)\]$/, '$1'));
+  const wrong = named?.find((host): boolean => !isHost(host) || !canBeDialed(host));
   if (wrong !== undefined)
-    throw new UserError(`--address must be a host name or an address without a port, not "${wrong}"`);
+    throw new UserError(
+      `--address must be a name or address at which other machines reach this one, without a port, not "${wrong}"`,
+    );
   if (port !== undefined && !isPort(port)) throw new UserError(`--port must be from 1 to 65535, not ${String(port)}`);
-  return { port: port ?? before?.port ?? apiPort + linkPortOffset, named };
+  return { port: port ?? before?.port ?? apiPort + linkPortOffset, named: named ?? before?.named ?? [] };
 }
 
 const isSameListening = (a: Listening | undefined, b: Listening): boolean =>
