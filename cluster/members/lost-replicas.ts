@@ -61,15 +61,17 @@ export function lostReplicas(layout: Layout, started = noteStarted(layout)): Rep
 const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
   broken.length > 0 && broken.length >= voters.length / 2;
 
-/** `kuorum recover` needs at least one intact voter. */
-function recoveryAdvice(broken: readonly string[], voters: readonly string[]): string {
+/** Undefined while a majority is intact. `kuorum recover` needs at least one intact voter. */
+function recoveryAdvice(broken: readonly string[], voters: readonly string[]): string | undefined {
+  if (!costsMajority(broken, voters)) return undefined;
   const recover = broken.length < voters.length ? 'recover from the surviving replicas (`kuorum recover`), ' : '';
   return `Bring the data back, ${recover}restore a backup (\`kuorum restore FILE\`), or delete the cluster (\`kuorum reset\`)`;
 }
 
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
-  if (!costsMajority(lost, voters)) return;
+  const advice = recoveryAdvice(lost, voters);
+  if (advice === undefined) return;
   // `voters` comes from the table of machines. After an interrupted removal of a machine, the table lists one member
   // too many, so the other machines may still have a majority
   const ifServing =
@@ -77,7 +79,7 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
   throw new UserError(
     `${lost.length} of ${voters.length} replicas (${lost.join(', ')}) in ${layout.dataDir} lost their data. ` +
       'Without a majority, nothing was started. ' +
-      `${recoveryAdvice(lost, voters)}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
+      `${advice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
   );
 }
 
@@ -95,13 +97,9 @@ export function damagesOf(layout: Layout): Record<string, string> {
   return Object.fromEntries(causes.filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
 
-const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
-
-const recoveryAdviceFor = (layout: Layout): string => recoveryAdvice(Object.keys(damagesOf(layout)), votersOf(layout));
-
 export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
   const replace = `Bring the data back, or replace the member with \`kuorum replace ${name}\``;
-  const advice = needsRecovery(layout) ? recoveryAdviceFor(layout) : replace;
+  const advice = recoveryAdvice(Object.keys(damagesOf(layout)), votersOf(layout)) ?? replace;
   return `${name} was not started, because it has lost its data (expected in ${dir}). ${advice}`;
 }
 
@@ -136,11 +134,12 @@ export function damageOf(layout: Layout, replica: string): { cause: string; repa
  * begins with that of `startError`.
  */
 export function checkDamage(layout: Layout, startError?: unknown): void {
-  if (!needsRecovery(layout)) return;
-  const advice = recoveryAdviceFor(layout);
+  const damages = damagesOf(layout);
+  const advice = recoveryAdvice(Object.keys(damages), votersOf(layout));
+  if (advice === undefined) return;
   if (votersOf(layout).length === 1 && startError instanceof Error)
     throw new UserError(`${startError.message}\nIt is the only replica, so it cannot be replaced. ${advice}`);
-  const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
+  const lines = Object.entries(damages).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
   throw new UserError(`${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${advice}`);
 }
 
