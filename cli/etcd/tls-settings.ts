@@ -4,6 +4,7 @@ import { addressOf } from '../../base/net/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { tlsFromFiles, type TlsAllowed, type TlsPaths } from '../../wire/grpc/tls-files.ts';
 import type { TlsSettings, TlsVersion } from '../../wire/grpc/tls.ts';
+import { needsTls } from '../../wire/grpc/unix-path.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ciphersOf } from './cipher-suites.ts';
@@ -41,8 +42,6 @@ function allowedFrom(values: FlagValues, prefix: Port['prefix']): TlsAllowed {
   return { commonNames, hostnames };
 }
 
-const usesTls = (url: string): boolean => /^(https|unixs):/.test(url);
-
 const hostsOf = (urls: readonly string[]): string[] =>
   urls.filter((url) => url.startsWith('https:')).map((url) => addressOf(url).host);
 
@@ -50,7 +49,7 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
   const { prefix, urls, dataDir } = port;
   const named = values.pair(`${prefix}cert-file`, `${prefix}key-file`);
   const auto = values.boolean(`${prefix}auto-tls`);
-  const needs = urls.find(usesTls);
+  const needs = urls.find(needsTls);
   const common = {
     ca: values.optional(`${prefix}trusted-ca-file`),
     crl: values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
@@ -71,7 +70,7 @@ function warnOfPlainUrls(values: FlagValues, { prefix, urls }: Port, log: Log): 
     ...['client-cert-auth', 'auto-tls'].filter((name) => values.boolean(`${prefix}${name}`)),
   ].map((name) => `--${prefix}${name}`);
   if (flags.length === 0) return;
-  for (const url of urls.filter((each) => !usesTls(each))) {
+  for (const url of urls.filter((each) => !needsTls(each))) {
     log.warn({ url }, `${url} has no TLS and checks no certificates: it ignores ${flags.join(', ')}`);
   }
 }
