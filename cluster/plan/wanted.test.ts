@@ -102,16 +102,22 @@ void t.test('scale overrides an earlier edit of its number in cluster.yaml, and 
   t.end();
 });
 
-void t.test('up warns if cluster.yaml takes the place of a file that is gone', (t) => {
+void t.test('cluster.yaml replaces a file that is gone only if it has the same settings, or with -f', (t) => {
   const dir = t.testdir({ 'cluster.yaml': 'replicas: 1' });
   t.chdir(dir);
   const dataDir = `${dir}/.kuorum`;
   saveState({ ...parseClusterConfig('replicas: 5', 'c'), dataDir });
   noteOrigin(dataDir, { file: '../ci.yaml', given: { replicas: 5 } });
   const wanted = (options = {}) => wantedFor(options, folderToStart(options), dataDir);
-  t.strictSame(wanted().notes, ['Warning: ci.yaml is gone, so cluster.yaml now configures this cluster']);
+  noteOrigin(dataDir, wanted().origin);
+  t.equal(wanted().config.replicas, 5);
+  t.strictSame(wanted().notes, [
+    'Warning: ci.yaml is gone, and the cluster keeps its settings. To use cluster.yaml instead, add -f cluster.yaml',
+  ]);
+  t.equal(wanted({ file: 'cluster.yaml' }).config.replicas, 1);
   t.strictSame(wanted({ file: 'cluster.yaml' }).notes, []);
-  saveState(wanted().config);
+  writeFileSync('cluster.yaml', 'replicas: 5');
+  t.strictSame(wanted().notes, ['Warning: ci.yaml is gone, so cluster.yaml now configures this cluster']);
   noteOrigin(dataDir, wanted().origin);
   t.strictSame(wanted().notes, []);
   t.end();

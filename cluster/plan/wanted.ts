@@ -5,6 +5,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { missingDnsService } from '../state/config/check-networks.ts';
 import { loadDescription } from '../state/config/cluster-config.ts';
+import { changedKeys } from '../state/config/config-values.ts';
 import { homePath } from '../state/config/home-path.ts';
 import { withChoices, type Choices } from '../state/config/with-choices.ts';
 import { keptFromFlags, withEdits } from '../state/config/with-edits.ts';
@@ -110,7 +111,12 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const { file, description } = fileOf(options, { ...place, folder }, last.file, existing === undefined);
   const now = description ?? loadDescription(file);
   const isWhole = existing === undefined || (options.file !== undefined && last.given === undefined);
-  const edited = isWhole ? now.config : file === undefined ? existing : withEdits(existing, last.given, now);
+  const lastPath = isWhole || options.file !== undefined ? undefined : last.file && resolve(folder, last.file);
+  const goneFile = lastPath && !existsSync(lastPath) ? relative('.', lastPath) : undefined;
+  // the other file may be meant for another cluster: applying it could remove nodes, or drop an encryption key
+  const isOtherFile = goneFile !== undefined && changedKeys(last.given ?? {}, now.given).length > 0;
+  const isKept = file === undefined || isOtherFile;
+  const edited = isWhole ? now.config : isKept ? existing : withEdits(existing, last.given, now);
   const port = options.port === anyPort ? undefined : options.port;
   const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
   const missing = missingDnsService(config);
@@ -130,9 +136,11 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
     const gone = `The cluster keeps the settings of a file that is gone: ${keys}. ${next}`;
     return { config, origin: { given }, notes: keys === '' ? warnings : [...warnings, gone] };
   }
-  const lastPath = last.file === undefined ? undefined : resolve(folder, last.file);
-  if (existing !== undefined && options.file === undefined && lastPath !== undefined && !existsSync(lastPath))
-    warnings.push(`Warning: ${relative('.', lastPath)} is gone, so ${file} now configures this cluster`);
+  if (isOtherFile) {
+    const note = `Warning: ${goneFile} is gone, and the cluster keeps its settings. To use ${file} instead, add -f ${shellQuote(file)}`;
+    return { config, origin: { given: last.given }, notes: [...warnings, note] };
+  }
+  if (goneFile !== undefined) warnings.push(`Warning: ${goneFile} is gone, so ${file} now configures this cluster`);
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
     ...warnings,
