@@ -6,6 +6,7 @@ import { tableFileOf } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
 import { noteOrigin } from '../state/project/origin.ts';
+import { rememberCluster } from '../state/project/state-home.ts';
 import { folderToStart, originAfterScale, wantedFor } from './wanted.ts';
 
 void t.test('up and doctor warn about a Service CIDR that has no address for kube-dns', (t) => {
@@ -120,5 +121,20 @@ void t.test('cluster.yaml replaces a file that is gone only if it has the same s
   t.strictSame(wanted().notes, ['Warning: ci.yaml is gone, so cluster.yaml now configures this cluster']);
   noteOrigin(dataDir, wanted().origin);
   t.strictSame(wanted().notes, []);
+  t.end();
+});
+
+void t.test('up says so if an edit of dataDir leaves the cluster in another named folder behind', (t) => {
+  const dir = t.testdir({ 'cluster.yaml': 'dataDir: new', 'other.yaml': 'dataDir: other' });
+  t.chdir(dir);
+  t.intercept(process, 'env', { value: { ...process.env, XDG_STATE_HOME: `${dir}/state` } });
+  for (const [folder, file] of Object.entries({ other: '../other.yaml', old: '../cluster.yaml' })) {
+    const { dataDir } = saveState({ ...parseClusterConfig('', 'c'), dataDir: `${dir}/${folder}` });
+    noteOrigin(dataDir, { file, given: {} });
+    rememberCluster(dataDir);
+  }
+  t.strictSame(wantedFor({}, folderToStart({}), `${dir}/new`).notes, [
+    `This is a new, empty cluster in ${dir}/new. The cluster in ${dir}/old keeps its data; set dataDir in cluster.yaml to that folder to use it`,
+  ]);
   t.end();
 });

@@ -13,6 +13,7 @@ import { layoutOf } from '../state/layout/layout.ts';
 import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
 import { originOf, type Origin } from '../state/project/origin.ts';
+import { clustersOfFile } from '../state/project/state-home.ts';
 import { hasCluster, resolveDataDir } from '../state/folders/linked-folder.ts';
 import { fileIn, findFolder, type ClusterPlace, type FoundFolder, type Search } from '../state/project/find-folder.ts';
 
@@ -77,13 +78,13 @@ const misnamedFileNotes = (): string[] =>
     .filter((name) => existsSync(name))
     .map((name) => `${name} is not read. If it is for Kuorum, rename it to cluster.yaml, or add -f ${name}`);
 
-/** Returns a note if `dataDir` in the file starts a new cluster, although the project has one in `.kuorum`. */
+/** Returns a note if `dataDir` in the file starts a new cluster, although the project already has one. */
 function formerClusterNotes(file: string, dataDir: string): string[] {
-  const former = join(dirname(file), '.kuorum');
-  if (!hasCluster(former) || resolveDataDir(former) === dataDir) return [];
-  return [
-    `This is a new, empty cluster in ${dataDir}. The cluster in ${former} keeps its data; remove dataDir from ${file} to use it`,
-  ];
+  const own = join(dirname(file), '.kuorum');
+  const former = [own, ...clustersOfFile(file)].find((each) => hasCluster(each) && resolveDataDir(each) !== dataDir);
+  if (former === undefined) return [];
+  const edit = former === own ? `remove dataDir from ${file}` : `set dataDir in ${file} to that folder`;
+  return [`This is a new, empty cluster in ${dataDir}. The cluster in ${former} keeps its data; ${edit} to use it`];
 }
 
 /**

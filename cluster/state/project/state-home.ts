@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -11,7 +11,7 @@ import { tableFileOf } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
-import { originOf } from './origin.ts';
+import { originOf, type Origin } from './origin.ts';
 import { isRootOnUsersCluster } from '../folders/cluster-owner.ts';
 
 /**
@@ -62,16 +62,22 @@ export const knownClusters = (): string[] =>
     .filter(hasCluster)
     .map((entry) => (isLink(entry) ? readlinkSync(entry) : entry));
 
-/** Returns the data folders of the clusters that were last started in this project. */
-export const clustersOfProject = (project: string): string[] =>
+const clustersWhere = (fits: (origin: Origin, dataDir: string) => boolean): string[] =>
   knownClusters().filter((dataDir) => {
     try {
-      const { links } = originOf(dataDir);
-      return links !== undefined && isSameFile(dirname(links), project);
+      return fits(originOf(dataDir), dataDir);
     } catch {
       return false; // `kuorum list` reports a damaged origin.json
     }
   });
+
+/** Returns the data folders of the clusters that were last started in this project. */
+export const clustersOfProject = (project: string): string[] =>
+  clustersWhere(({ links }) => links !== undefined && isSameFile(dirname(links), project));
+
+/** Returns the folders, named by the user, of the clusters that were last started with this configuration file. */
+export const clustersOfFile = (path: string): string[] =>
+  clustersWhere(({ links, file }, dataDir) => !links && !!file && isSameFile(resolve(dataDir, file), homePath(path)));
 
 export function forgetGoneClusters(): void {
   for (const entry of entries()) if (isLink(entry) && !hasCluster(entry)) rmSync(entry, { force: true });
