@@ -78,6 +78,8 @@ export class InformerFactory {
   readonly #environment: InformerEnvironment;
   readonly #informers = new Map<string, ResourceInformer<KubeObject>>();
   #started = false;
+  /** the informers that were asked for during `usedBy` */
+  #used: Set<Informer<KubeObject>> | undefined;
 
   constructor(client: KubeClient, environment: InformerEnvironment = {}) {
     this.#client = client;
@@ -92,13 +94,26 @@ export class InformerFactory {
   /** Returns the shared informer, and creates it if needed. A new one starts at once if the factory has started. */
   informer<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options: InformerOptions<T> = {}): Informer<T> {
     const id = idOf(ref, options);
-    const existing = this.#informers.get(id);
-    if (existing) return existing as unknown as Informer<T>;
-    const environment = { isServed: () => isServed(this.#client, ref), ...this.#environment };
-    const informer = new ResourceInformer<T>(this.#client.resource<T>(ref, options), options, environment);
-    this.#informers.set(id, informer as unknown as ResourceInformer<KubeObject>);
-    if (this.#started) informer.start();
-    return informer;
+    let informer = this.#informers.get(id);
+    if (informer === undefined) {
+      const environment = { isServed: () => isServed(this.#client, ref), ...this.#environment };
+      const made = new ResourceInformer<T>(this.#client.resource<T>(ref, options), options, environment);
+      informer = made as unknown as ResourceInformer<KubeObject>;
+      this.#informers.set(id, informer);
+      if (this.#started) informer.start();
+    }
+    this.#used?.add(informer);
+    return informer as unknown as Informer<T>;
+  }
+
+  /** Calls `make`. Returns its result, and the informers that it has asked for. */
+  usedBy<T>(make: () => T): [T, Informer<KubeObject>[]] {
+    this.#used = new Set();
+    try {
+      return [make(), [...this.#used]];
+    } finally {
+      this.#used = undefined;
+    }
   }
 
   start(): void {

@@ -4,6 +4,7 @@ import type { ConfigMap, Endpoints, Namespace, Node, Pod } from '../../api/types
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import * as refs from '../../client/resources.ts';
 import { systemClock } from '../../base/clock.ts';
+import { FakeStatus } from '../../client/testing/fake-store.ts';
 import type { KubeObject } from '../../client/types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from './controller-manager.ts';
@@ -228,4 +229,15 @@ void t.test('another manager takes over when the leader stops', async (test) => 
   create(deployments, web(1));
   await eventually('a pod', () => list(pods).length === 1);
   test.ok(store.find(refs.leases, 'kube-system', 'kube-controller-manager'));
+});
+
+void t.test('a kind that cannot be listed delays only the controllers that need it', async (test) => {
+  const { server, list, create } = await startCluster(test);
+  const unreadable = new FakeStatus(500, 'StorageReadError', 'failed to read one or more configmaps');
+  server.intercept = (method, path) => (method === 'GET' && path === '/api/v1/configmaps' ? unreadable : undefined);
+  create(deployments, web(2));
+  await eventually('the pods exist', () => list(pods).length === 2);
+  test.strictSame(list(configMaps), [], 'the publisher of the root CA waits');
+  server.intercept = () => undefined;
+  await eventually('the root CA is published', () => list(configMaps).length === 1);
 });

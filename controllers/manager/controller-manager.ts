@@ -213,13 +213,18 @@ export async function runControllers(options: ControllersOptions, signal: AbortS
   const controllers: Controller[] = [];
   const ended = untilAborted(signal);
   try {
-    for (const name of names) controllers.push(factories[name]?.(context(name)) as Controller);
+    const starts = names.map((name) => {
+      const [controller, used] = informers.usedBy(() => factories[name]?.(context(name)) as Controller);
+      controllers.push(controller);
+      // wait only for its own informers, so that one unreadable Secret does not stop all controllers
+      return async (): Promise<void> => {
+        await Promise.all(used.map((informer) => informer.synced()));
+        if (!signal.aborted) controller.start();
+      };
+    });
     informers.start();
-    const isSynced = await Promise.race([informers.synced().then(() => true), ended.then(() => false)]);
-    if (isSynced && !signal.aborted) {
-      for (const controller of controllers) controller.start();
-      log.info({ controllers: names.length }, 'controllers started');
-    }
+    await Promise.race([Promise.all(starts.map((start) => start())), ended]);
+    if (!signal.aborted) log.info({ controllers: names.length }, 'controllers started');
     await ended;
   } finally {
     await Promise.all(controllers.map((controller) => controller.stop()));

@@ -73,14 +73,14 @@ async function refusalOf(client: Requester, { name }: Loop): Promise<StalledLoop
   }
 }
 
-/** Reports stored objects of the commonly encrypted kinds that cannot be read. The controllers wait for their list. */
+/** Reports stored objects of the commonly encrypted kinds that cannot be read. Some controllers need their list. */
 export async function unreadableObjects(client: Requester): Promise<StalledLoop[]> {
   for (const kind of ['secrets', 'configmaps']) {
     // the selector matches nothing, so the answer is small
     const path = `/api/v1/${kind}?resourceVersion=0&labelSelector=kuorum.dev/none`;
     const error = await client.request('GET', path, undefined, timeoutSignal(askTimeoutMs)).catch((e: unknown) => e);
     if (!(error instanceof ApiError) || error.reason !== 'StorageReadError') continue;
-    const why = `the API server ${error.message}. Put the earlier key back into the file of --encryption-provider-config, or delete the objects as in docs/reference/security.md`;
+    const why = `its controllers of ${kind} wait, because the API server ${error.message}. Put the earlier key back into the file of --encryption-provider-config, or delete the objects as in docs/reference/security.md`;
     return [{ name: 'kube-controller-manager', why, repair: 'kuorum down && kuorum up' }];
   }
   return [];
