@@ -62,8 +62,12 @@ void t.test('a finished Job is deleted after its TTL', async (test) => {
 });
 
 void t.test('pods of a deleted Job lose their finalizer', async (test) => {
-  const { list, store, tracked } = await start(test, { parallelism: 2, completions: 2 });
+  const { list, store, patch, job, tracked } = await start(test, { parallelism: 2, completions: 2 });
   await eventually('two pods', () => tracked() === 2);
+  // pods that reach the cache after the deletion wait for the garbage collector, which does not run here
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  for (const { metadata } of list(pods)) patch(pods, metadata?.name ?? '', { status });
+  await eventually('the controller has seen the pods', () => job()?.status?.ready === 2);
   store.delete(jobs, 'default', 'j', undefined);
   await eventually('the finalizers are removed', () => tracked() === 0);
   test.equal(list(pods).length, 2);

@@ -31,10 +31,12 @@ void t.test('a deleted simulated pod keeps its old containers if a snapshot rest
   await eventually('another pod runs', () => get('b')?.status?.phase === 'Running');
   t.strictSame(get('a')?.status, before.status, 'the pod keeps its IP, start time and readiness');
   t.not(get('b')?.status?.podIP, before.status?.podIP);
-  const created = reasons()
-    .slice(told)
-    .filter((reason) => reason === 'Created');
-  t.equal(created.length, 1, 'only the other pod has a new container');
+  const created = (): number =>
+    reasons()
+      .slice(told)
+      .filter((reason) => reason === 'Created').length;
+  await eventually('the events are recorded', () => created() > 0);
+  t.equal(created(), 1, 'only the other pod has a new container');
 });
 
 void t.test('a kubelet does not delete a pod that a restore brought back during its clean-up', async (t) => {
