@@ -1,4 +1,5 @@
 /** Finds the flow schema of a request: the first match by precedence. */
+import { compareText } from '../../api/meta/go-text.ts';
 import type {
   FlowSchema,
   PolicyRulesWithSubjects,
@@ -50,7 +51,7 @@ export const sortedByPrecedence = (schemas: readonly FlowSchema[]): FlowSchema[]
   [...schemas].sort(
     (a, b) =>
       (a.spec?.matchingPrecedence ?? precedenceDefault) - (b.spec?.matchingPrecedence ?? precedenceDefault) ||
-      (a.metadata?.name ?? '').localeCompare(b.metadata?.name ?? ''),
+      compareText(a.metadata?.name ?? '', b.metadata?.name ?? ''),
   );
 
 /** `ordered` must come from `sortedByPrecedence`. */

@@ -36,8 +36,7 @@ class Schedules {
   readonly #jobClient: ResourceClient<Job>;
   readonly #recorder: EventRecorder;
   readonly #written = new WrittenVersions();
-  /** this process's time zone. As in kube-controller-manager, it applies to CronJobs that set no time zone */
-  readonly #zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  #knownZone: string | undefined;
 
   constructor({ client, clock, informers, recorder }: ControllerContext) {
     this.#clock = clock;
@@ -45,6 +44,14 @@ class Schedules {
     this.#cronJobClient = client.resource(cronJobs);
     this.#jobClient = client.resource(jobs);
     this.#recorder = recorder('cronjob-controller');
+  }
+
+  /**
+   * this process's time zone. As in kube-controller-manager, it applies to CronJobs that set no time zone.
+   * It is read on first use, because loading the locale data would slow down each start of a cluster
+   */
+  get #zone(): string {
+    return (this.#knownZone ??= new Intl.DateTimeFormat().resolvedOptions().timeZone);
   }
 
   forget(key: string): void {
