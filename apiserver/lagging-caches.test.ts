@@ -131,12 +131,15 @@ async function startWithCached(t: Test, collection: string, name = 'a') {
 }
 
 void t.test('a delete whose request is lost does not take an earlier deletion for its own', async (t) => {
-  const { a, b, faults, create, path } = await startWithCached(t, '/api/v1/namespaces/default/secrets');
-  await a.request('DELETE', path);
-  await create();
-  faults.losesDelete = true;
-  t.equal((await b.request('DELETE', path)).status, 200);
-  t.equal((await a.request('GET', path)).status, 404);
+  const secrets = '/api/v1/namespaces/default/secrets';
+  for (const deleted of [`${secrets}/a`, secrets, `${secrets}?resourceVersion=0`]) {
+    const { a, b, faults, create, path } = await startWithCached(t, secrets);
+    await a.request('DELETE', path);
+    await create();
+    faults.losesDelete = true;
+    t.equal((await b.request('DELETE', deleted)).status, 200);
+    t.equal((await a.request('GET', path)).status, 404, deleted);
+  }
 });
 
 void t.test('a token is for the current service account and bound object', async (t) => {

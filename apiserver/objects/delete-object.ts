@@ -45,7 +45,8 @@ export async function deleteObject(
     if (dryRun) return { object: stored.object, checksOnly: true };
     const allocator = entry.allocator && services.allocators[entry.allocator];
     marksFirst = hasRoom && isShown && current.metadata?.deletionTimestamp === undefined;
-    if (deleted && !marksFirst) return { object: 'delete', ...allocator?.release(current) };
+    const isConfirmed = stored.modRevision === write.listedRevision;
+    if (deleted && !marksFirst) return { object: 'delete', isConfirmed, ...allocator?.release(current) };
     return { object: next === current ? stored.object : toStored(entry, next, stored.object) };
   });
   const result = await update.catch((error: unknown) => {

@@ -46,6 +46,8 @@ export interface ObjectWrite extends ObjectPlace {
   readonly dryRun: boolean;
   /** true for server-side apply, which must keep managedFields even if they make the object too large */
   readonly keepsManagers?: boolean;
+  /** the object's revision in a list that this request has made, if that list had all acknowledged writes */
+  readonly listedRevision?: number | undefined;
   /** the request's CreateOptions, UpdateOptions or DeleteOptions, which webhooks and policies see */
   readonly options?: KubeObject;
   /** the length of the request's body, which decides whether a worker thread defaults and validates the object */

@@ -41,6 +41,8 @@ export interface Change extends WriteDetails {
   readonly object: KubeObject | 'delete';
   /** true for a dry run. `object` must then be the current object, and is not rewritten even if it is outdated */
   readonly checksOnly?: boolean;
+  /** true if the request has already read the current object from the store, so that a delete need not confirm it */
+  readonly isConfirmed?: boolean;
 }
 
 /** The result of a change: the written object, or the last state of a deleted one. */
@@ -183,7 +185,8 @@ export class ResourceStore {
     }
     for (;;) {
       const outcome = await outcomeOf(change, current);
-      if (!isLatest && ('error' in outcome || outcome.object === current?.object || outcome.object === 'delete')) {
+      const isBlindDelete = 'object' in outcome && outcome.object === 'delete' && outcome.isConfirmed !== true;
+      if (!isLatest && ('error' in outcome || outcome.object === current?.object || isBlindDelete)) {
         const latest = await this.read(key);
         if (latest?.modRevision !== current?.modRevision) {
           current = latest;

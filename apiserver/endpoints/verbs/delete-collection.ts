@@ -16,12 +16,15 @@ export async function deleteCollection(request: ResourceRequest): Promise<void> 
   const form = negotiateOrThrow(ctx, entry);
   const options = deleteOptionsOf(ctx);
   const write = writeOf(request, isDryRun(options));
-  const found = await storage.reader.list(listQuery(request));
+  const query = listQuery(request);
+  const found = await storage.reader.list(query);
+  const isLatest = query.resourceVersion === undefined && query.continue === '';
   const left = [...found.items];
   const worker = async (): Promise<void> => {
     for (let item = left.shift(); item !== undefined; item = left.shift()) {
       const { namespace = '', name = '' } = item.object.metadata ?? {};
-      const remove = () => deleteObject({ ...write, namespace, name }, options);
+      const listedRevision = isLatest ? item.modRevision : undefined;
+      const remove = () => deleteObject({ ...write, namespace, name, listedRevision }, options);
       try {
         await (ctx.gatePass?.(remove) ?? remove());
       } catch (error) {
