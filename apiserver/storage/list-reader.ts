@@ -97,10 +97,10 @@ export class ListReader {
     return (await this.list({ prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined })).items;
   }
 
-  /** Waits until the cache has reached a version that a client asks for. Throws if that takes too long. */
-  async reach(revision: number): Promise<void> {
+  /** Waits until the cache has reached `revision`. If that takes too long, the error names the version `asked` for. */
+  async reach(revision: number, asked = revision): Promise<void> {
     if (await this.#cache.waitFor(revision, freshnessTimeoutMs)) return;
-    throw newTooLargeResourceVersion(String(revision), String(this.#cache.revision));
+    throw newTooLargeResourceVersion(String(asked), String(this.#cache.revision));
   }
 
   /** Resolves with true once the cache has all writes that were acknowledged before this call. */

@@ -97,7 +97,7 @@ function* initialFrames(start: Start, options: ListOptions, frames: WatchFrames)
 function prepare({ storage }: ResourceRequest, { resourceVersion, sendInitialEvents }: ListOptions): Promise<void> {
   if (resourceVersion === undefined) return storage.reader.catchUpOrFail();
   // A watch that sends no initial events may begin at a future version, so it need not wait for that version.
-  return storage.reader.reach(sendInitialEvents === true ? resourceVersion : 0);
+  return storage.reader.reach(sendInitialEvents === true ? resourceVersion : 0, resourceVersion);
 }
 
 /** Refuses a streamed list that would lack unreadable objects, because its client would take them for deleted. */
