@@ -24,6 +24,10 @@ export const isInvalid = (error: unknown): error is ApiError => isCode(error, 42
 /** True if no API server answered, or if it could not reach its store. */
 export const isOutage = (error: unknown): error is ApiError => [0, 503, 504].some((code) => isCode(error, code));
 
+/** True if the server has declined a request, so that it certainly had no effect, and a repetition would not help. */
+export const isDeclined = (error: unknown): error is ApiError =>
+  error instanceof ApiError && error.code >= 400 && error.code < 500 && error.code !== 429;
+
 /** True if the API server could not call a webhook. Only the message tells this 500 from others. */
 export const isWebhookDown = (error: unknown): error is ApiError =>
   isCode(error, 500) && error.message.includes('failed calling webhook "');

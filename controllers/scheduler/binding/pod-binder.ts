@@ -1,10 +1,10 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { isConflict, isDeclined, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
-import { ApiError, keyOf, type KubeClient } from '../../../client/types.ts';
+import { keyOf, type KubeClient } from '../../../client/types.ts';
 import { BackgroundWork } from '../background-work.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { Extender } from '../extender.ts';
@@ -32,10 +32,6 @@ export interface PodBinderOptions {
 }
 
 const rereadPauseMs = 500;
-
-/** True if the server has declined a request, so that it certainly had no effect, and a repetition would not help. */
-const isDeclined = (error: unknown): boolean =>
-  error instanceof ApiError && error.code >= 400 && error.code < 500 && error.code !== 429;
 
 /** Binds pods to the nodes that the scheduler has chosen for them, as soon as their volumes and devices are ready. */
 export class PodBinder {

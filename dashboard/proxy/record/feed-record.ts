@@ -1,9 +1,9 @@
 import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { isForbidden, messageOf } from '../../../client/api-errors.ts';
+import { isDeclined, isForbidden, messageOf } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
 import { apiVersionOf } from '../../../client/resources.ts';
-import { ApiError, type KubeList } from '../../../client/types.ts';
+import type { KubeList } from '../../../client/types.ts';
 import { sliceKind } from '../../../diagnosis/model/causes/service-causes.ts';
 import { isFollowed, selectorOf } from '../../../diagnosis/record/recorded-kinds.ts';
 import type { KindInfo } from '../../../diagnosis/model/kinds.ts';
@@ -230,8 +230,7 @@ export class RecordFeed implements FeedState {
     return new Promise((resolve) => {
       this.#read(kind, controller.signal, resolve)
         .catch((error: unknown) => {
-          const isPermanent =
-            error instanceof ApiError && error.code >= 400 && error.code < 500 && ![401, 429].includes(error.code);
+          const isPermanent = isDeclined(error) && error.code !== 401;
           if (isPermanent) this.#refused.set(kind.id, messageOf(error));
           else systemClock.after(retryMs, () => this.#definitionsChanged.ring());
           if (isPermanent && kind.id === 'pods' && !controller.signal.aborted) this.#retryPods(kind);

@@ -5,8 +5,9 @@ import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { sleep, type Clock } from '../../../base/clock.ts';
+import { isDeclined } from '../../../client/api-errors.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
-import { ApiError, type KubeClient } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
 
 /** PEM strings. */
 export interface CertificatePair {
@@ -81,7 +82,7 @@ export async function requestCertificate(need: CertificateNeed, options: Request
   const name = created.metadata?.name ?? '';
   for (;;) {
     const found = await resource.get(name).catch((error: unknown) => {
-      if (error instanceof ApiError && error.code < 500 && error.code !== 429) throw error;
+      if (isDeclined(error)) throw error;
       return created; // keep polling during an outage: the request stays stored, and may be approved later
     });
     const cert = certificateIn(found);
