@@ -5,4 +5,6 @@ export interface StalledLoop {
   readonly why: string;
   /** the command that fixes it, or that shows what to change */
   readonly repair: string;
+  /** true if the controllers of workloads keep working */
+  readonly isPartial?: boolean;
 }

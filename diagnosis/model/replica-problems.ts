@@ -108,9 +108,9 @@ export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem
 }
 
 /** True if the problem may exist only because the stalled scheduler or controllers no longer update objects. */
-function waitsFor({ name }: StalledLoop, problem: Problem): boolean {
+function waitsFor({ name, isPartial }: StalledLoop, problem: Problem): boolean {
   const { cause, broken } = problem;
-  if (!isFault(problem)) return false;
+  if (isPartial === true || !isFault(problem)) return false;
   if (name === 'kube-scheduler') return cause.id === 'waits for the scheduler';
   const isWorkload = /\.(apps|batch)$|^replicationcontrollers$/.test(broken[0]?.kind ?? '');
   return isWorkload && (cause.id === unknownId || cause.id.startsWith('cannot create '));

@@ -8,8 +8,11 @@ void t.test('withStalls replaces only the problems that wait for the stalled com
     objectOf('apps/v1/Deployment', 'web', { spec: { replicas: 3 }, status: { conditions: [failure] } }),
     objectOf('v1/Pod', 'new', { spec: { containers: [{ name: 'main' }] }, status: { phase: 'Pending' } }),
   ]);
-  const groups = (name: string): string[][] =>
-    withStalls([{ name, why: 'x', repair: 'y' }], problems).map(({ broken }) => broken.map((link) => link.name));
+  const groups = (name: string, isPartial = false): string[][] =>
+    withStalls([{ name, why: 'x', repair: 'y', isPartial }], problems).map(({ broken }) =>
+      broken.map((link) => link.name),
+    );
   t.strictSame(groups('kube-scheduler'), [['kube-scheduler', 'new'], ['web']]);
   t.strictSame(groups('kube-controller-manager'), [['kube-controller-manager', 'web'], ['new']]);
+  t.strictSame(groups('kube-controller-manager', true).toSorted(), [['kube-controller-manager'], ['new'], ['web']]);
 });

@@ -57,7 +57,7 @@ void t.test('deniedLoops reports the controllers if stored Secrets cannot be rea
     return deniedLoops(() => ({ request }), {}, []);
   };
   t.match(await loops('StorageReadError'), [
-    { name: /^kube-controller-manager$/, why: /no key for default\/a.*--encryption-provider-config/ },
+    { name: /^kube-controller-manager$/, why: /no key for default\/a.*--encryption-provider-config/, isPartial: true },
   ]);
   t.strictSame(await loops('InternalError'), []);
 });

@@ -81,7 +81,7 @@ export async function unreadableObjects(client: Requester): Promise<StalledLoop[
     const error = await client.request('GET', path, undefined, timeoutSignal(askTimeoutMs)).catch((e: unknown) => e);
     if (!(error instanceof ApiError) || error.reason !== 'StorageReadError') continue;
     const why = `its controllers of ${kind} wait, because the API server ${error.message}. Put the earlier key back into the file of --encryption-provider-config, or delete the objects as in docs/reference/security.md`;
-    return [{ name: 'kube-controller-manager', why, repair: 'kuorum down && kuorum up' }];
+    return [{ name: 'kube-controller-manager', why, repair: 'kuorum down && kuorum up', isPartial: true }];
   }
   return [];
 }
