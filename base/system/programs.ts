@@ -40,8 +40,8 @@ export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 export const nftFromInput = 'cat | nft -f -';
 
 /**
- * The environment for tar. A user's TAR_OPTIONS could change an archive's content. If a preloaded library is not
- * visible inside a node, the loader prints a warning, which would count as a complaint of tar.
+ * The environment for tar. A user's TAR_OPTIONS could change an archive's content. If a preloaded library is
+ * missing, the loader prints a warning, which would count as a complaint of tar.
  */
 export const tarEnvironment = (): NodeJS.ProcessEnv => ({
   ...process.env,

@@ -9,8 +9,6 @@ import type { InitProcess } from '../../node/namespaces/init-process.ts';
 const cutTable = 'kuorum-chaos';
 const kubeletPort = 10_250;
 const pollMs = 20;
-/** If the node cannot see a preloaded library, the loader's warning would be mixed into each output. */
-const prelude = ['PATH=$PATH:/usr/sbin:/sbin', 'unset LD_PRELOAD'];
 
 /** A counter that gives concurrent programs unique file names. */
 let programs = 0;
@@ -82,7 +80,7 @@ export class NodeShell {
     const name = `chaos-${process.pid}-${++programs}`;
     const path = join(this.#init.folder, name);
     const code = `${path}.code`;
-    const steps = [...prelude, `${program} >${name}.output 2>&1`, `echo $? >${name}.code`];
+    const steps = [`${program} >${name}.output 2>&1`, `echo $? >${name}.code`];
     await this.#init.run(name, steps.join('\n'));
     while (!existsSync(code) || !readFileSync(code, 'utf8').endsWith('\n')) {
       if (this.#init.pid === undefined) throw new Error('the init process of the node has exited');
