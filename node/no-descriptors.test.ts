@@ -76,3 +76,24 @@ const started = SupervisedProcess.start({ folder, log, command, onLogError: cons
   t.equal(status, 0, stderr);
   t.equal(stdout, 'last\n7');
 });
+
+void t.test("a container's output is kept if it exits before its pipes could be opened", async (t) => {
+  const folder = JSON.stringify(t.testdir());
+  const { status, stdout, stderr } = runStarved(
+    `closeSync(255); // enough to read the PID and open one pipe
+const onExit = async () => { for (let fd = 200; fd < 255; fd++) closeSync(fd); };
+SupervisedProcess.resume({ folder, log, onExit, onLogError: console.error })
+  .then(({ ended }) => ended).then(({ code }) => writeSync(1, output + code));`,
+    `const { SupervisedProcess } = require('./runtime/container/supervised-process.ts');
+const { closeSync } = require('node:fs');
+const folder = ${folder};
+let output = '';
+const log = { write: async (_, chunk) => (output += chunk), close: async () => {} };
+const command = ['sh', '-c', 'echo $$ >new; mv new pid; until [ -e go ]; do sleep 0.05; done; echo last >&2; exit 7'];
+const released = SupervisedProcess.start({ folder, log, command, onLogError: console.error })
+  .then((process) => process.release());`,
+    "released.then(() => (mkdirSync(folder + '/go'), waitForFile(folder, ['exit'])))",
+  );
+  t.equal(status, 0, stderr);
+  t.equal(stdout, 'last\n7');
+});

@@ -72,12 +72,17 @@ export class SupervisedProcess {
   readonly #options: SupervisedOptions;
   readonly #released = new AbortController();
   readonly #pipes: Socket[] = [];
+  /** resolves when both pipes are open. Before that, only the supervisor keeps their content from being discarded */
+  readonly #opened: Promise<unknown>;
   readonly #pumps: Promise<void>[];
 
   private constructor(pid: number, options: SupervisedOptions) {
     this.pid = pid;
     this.#options = options;
-    this.#pumps = (['stdout', 'stderr'] as const).map((stream) => this.#pump(stream));
+    const stdout = openOutput(join(options.folder, 'stdout'));
+    const stderr = openOutput(join(options.folder, 'stderr'));
+    this.#opened = Promise.allSettled([stdout, stderr]);
+    this.#pumps = [stdout.then((fd) => this.#pump('stdout', fd)), stderr.then((fd) => this.#pump('stderr', fd))];
     this.ended = this.#follow();
   }
 
@@ -143,6 +148,7 @@ export class SupervisedProcess {
     }
     await Promise.race([exited, allRead]);
     known.abort(); // stop waiting for the exit file, which a killed supervisor never writes
+    await this.#opened;
     if (signal.aborted) return new Promise(() => {});
     if (existsSync(join(folder, 'exit'))) await outlastShortage(() => markSeen(folder));
     await allRead;
@@ -156,13 +162,8 @@ export class SupervisedProcess {
       await sleep(pollMs, systemClock, signal).catch(() => {});
   }
 
-  async #pump(stream: OutputName): Promise<void> {
-    const { folder, log, onLogError } = this.#options;
-    const path = join(folder, stream);
-    const fd = await outlastShortage(() => openSync(path, O_RDONLY | O_NONBLOCK));
-    // open the pipe for writing and close it at once. The kernel reports EOF only after a writer has closed the pipe,
-    // and after a power failure no other writer exists
-    await outlastShortage(() => closeSync(openSync(path, O_WRONLY | O_NONBLOCK)));
+  async #pump(stream: OutputName, fd: number): Promise<void> {
+    const { log, onLogError } = this.#options;
     if (this.#released.signal.aborted) return closeSync(fd);
     const pipe = new Socket({ fd, readable: true, writable: false });
     this.#pipes.push(pipe);
@@ -175,6 +176,15 @@ export class SupervisedProcess {
       if (!this.#released.signal.aborted) onLogError(error);
     }
   }
+}
+
+/** Opens a named pipe for reading, and returns its descriptor. */
+async function openOutput(path: string): Promise<number> {
+  const fd = await outlastShortage(() => openSync(path, O_RDONLY | O_NONBLOCK));
+  // open the pipe for writing and close it at once. The kernel reports EOF only after a writer has closed the pipe,
+  // and after a power failure no other writer exists
+  await outlastShortage(() => closeSync(openSync(path, O_WRONLY | O_NONBLOCK)));
+  return fd;
 }
 
 /** Reads how the container in this folder exited. Sets `isLost` if the exit file is missing or unreadable. */
