@@ -18,6 +18,7 @@ function startWorld() {
     autoscaler: viewOf({ spec: { minReplicas: 0, metrics: [lag] } }).autoscaler,
     replicas: 1,
     lag: 1,
+    events: [] as string[],
     fault: (): string => 'none',
   };
   const write = async (store: () => void) => {
@@ -43,7 +44,7 @@ function startWorld() {
     informers: new FakeInformers(),
     clock: systemClock,
     log: silentLog,
-    recorder: () => ({ event() {} }),
+    recorder: () => ({ event: (...args: string[]) => world.events.push(`${args[3]}: ${args[4]}`) }),
     settings: { autoscaling: { ...defaultSettings.autoscaling, downscaleStabilizationMs: 0 } },
   } as unknown as ControllerContext);
   const sync = () => autoscalers.scale('default/web', world.autoscaler, (_, ms) => ms).catch(() => {});
@@ -75,3 +76,10 @@ void t.test(
     t.ok(zeros > 20, 'many runs ended at zero');
   },
 );
+
+void t.test('an autoscaler that cannot store its status reports that, and does not scale to zero', async (t) => {
+  const { world, sync } = startWorld();
+  Object.assign(world, { lag: 0, fault: () => 'refused' });
+  await sync();
+  t.strictSame(world.events, ['FailedUpdateStatus: refused']);
+});
