@@ -6,7 +6,7 @@ import type { CachedObject } from '../storage/cached-object.ts';
 import { changeObject } from './change-object.ts';
 import { createObject } from './create-object.ts';
 import { keyOfPlace } from './get-object.ts';
-import { checkName, checkVersion, settleNamespace } from './object-preparation.ts';
+import { checkName, checkUpdateVersion, settleNamespace } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 import type { WrittenObject } from './replace-object.ts';
 import { withFieldScope } from './webhook-scope.ts';
@@ -48,7 +48,7 @@ export async function applyObject(write: ObjectWrite, applying: ApplyOperation):
         accept: (next, current) => {
           settleNamespace(entry, next, write.namespace);
           checkName(write, next);
-          checkVersion(entry, { resourceVersion: next.metadata?.resourceVersion }, current);
+          checkUpdateVersion(entry, { resourceVersion: next.metadata?.resourceVersion }, current);
         },
       });
       return { object, created: false };

@@ -11,7 +11,8 @@ import { dropStopSignals } from '../../api/pods/stop-signals.ts';
 import type { Features } from '../../api/schema/features.ts';
 import type { ServiceSpec } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
-import { newBadRequest, newConflict } from '../../api/meta/status.ts';
+import { invalid } from '../../api/meta/field-error.ts';
+import { newBadRequest, newConflict, newInvalid } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectPlace } from './object-write.ts';
 import { writtenVersionOf, type ResourceEntry } from '../registry/resource-entry.ts';
@@ -207,7 +208,7 @@ export function checkName(
 /**
  * True if the resourceVersion is empty or "0". kubeadm writes "0" to replace the cluster's DNS Service unconditionally.
  */
-export const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
+const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
 
 /** Checks that the resourceVersion and uid in the request, if set, match the stored object (optimistic concurrency). */
 export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined, current: KubeObject): void {
@@ -220,6 +221,16 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
   if (!isAnyVersion(asked?.resourceVersion) && asked?.resourceVersion !== resourceVersion) {
     throw newConflict(groupResourceOf(entry), name);
   }
+}
+
+/** Like `checkVersion`, for the result of a PUT, a patch or an apply. Some kinds require a resourceVersion there. */
+export function checkUpdateVersion(entry: ResourceEntry, asked: ObjectMeta | undefined, current: KubeObject): void {
+  if (isAnyVersion(asked?.resourceVersion) && !entry.unconditionalUpdate) {
+    const error = invalid('metadata.resourceVersion', 0, 'must be specified for an update');
+    // like Kubernetes' storage layer, report the resource (such as `pods`) in place of the kind
+    throw newInvalid({ group: entry.info.group, kind: entry.info.resource }, current.metadata?.name ?? '', [error]);
+  }
+  checkVersion(entry, asked, current);
 }
 
 /**

@@ -1,13 +1,11 @@
 import { clone } from '../../api/meta/clone.ts';
-import { invalid } from '../../api/meta/field-error.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { newInvalid } from '../../api/meta/status.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { changeObject } from './change-object.ts';
 import { createObject } from './create-object.ts';
 import { keyOfPlace } from './get-object.ts';
 import { isLargeChange } from './large-steps.ts';
-import { checkVersion, isAnyVersion } from './object-preparation.ts';
+import { checkUpdateVersion, checkVersion } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 
 /** The result of a write that either updates or creates an object. */
@@ -42,8 +40,7 @@ export async function replaceObject(
   if (createsMissing && !isCached && (await isMissing())) return create();
   try {
     const object = await changeObject(write, (current) => {
-      if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
-      checkVersion(entry, wanted, current);
+      checkUpdateVersion(entry, wanted, current);
       // a large body needs no clone, because a worker thread processes its own copy and leaves this object unchanged
       return isLargeChange(write, current) ? body : clone(body);
     });
@@ -53,10 +50,4 @@ export async function replaceObject(
     if (!createsMissing || !isCached || !(await isMissing())) throw error;
     return create();
   }
-}
-
-function missingVersion({ entry, name }: ObjectWrite): Error {
-  const error = invalid('metadata.resourceVersion', 0, 'must be specified for an update');
-  // like Kubernetes' storage layer, report the resource (such as `pods`) in place of the kind
-  return newInvalid({ group: entry.info.group, kind: entry.info.resource }, name, [error]);
 }

@@ -6,7 +6,7 @@ import { buildLargeObject } from '../large-bodies.ts';
 import { sendObject } from '../answer.ts';
 import { apply } from './apply.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
-import { checkName, checkVersion } from '../../objects/object-preparation.ts';
+import { checkName, checkUpdateVersion } from '../../objects/object-preparation.ts';
 import { applyMediaType, isApply, mediaTypeOf } from '../media-types.ts';
 import { writeOptions } from '../request-options.ts';
 import { gvkOf } from '../../registry/resource-names.ts';
@@ -69,7 +69,7 @@ export async function patch(request: ResourceRequest): Promise<void> {
     accept: (next, current) => {
       checkName(write, next);
       // A patch that sets a resourceVersion applies only to that version.
-      checkVersion(entry, next.metadata, current);
+      checkUpdateVersion(entry, next.metadata, current);
     },
   });
   await sendObject(ctx, services.printer, entry, 200, result, form, services.clock.nowMs());

@@ -1,0 +1,80 @@
+/** Writes that tools and operators send to existing objects. The expected values are those of kube-apiserver 1.37. */
+import t from 'tap';
+import type { RestAnswer } from '../../client/rest-client.ts';
+import { startTestServer } from '../../testing/api-server.ts';
+import { largeBytes } from '../storage/large-bytes.ts';
+import { definitionsPath, waitServed } from '../testing/custom-definitions.ts';
+
+const server = await startTestServer();
+t.teardown(() => server.stop());
+const { admin } = server;
+
+const text = { type: 'string' };
+const integer = { type: 'integer' };
+const template = {
+  type: 'object',
+  'x-kubernetes-embedded-resource': true,
+  'x-kubernetes-preserve-unknown-fields': true,
+};
+const versionWith = (name: string, fields: object): object => ({
+  name,
+  served: true,
+  storage: name === 'v1',
+  subresources: { status: {}, scale: { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size' } },
+  schema: {
+    openAPIV3Schema: {
+      type: 'object',
+      properties: {
+        spec: { type: 'object', properties: { size: integer, note: text, template, ...fields } },
+        status: { type: 'object', properties: { size: integer } },
+      },
+    },
+  },
+});
+await admin.request('POST', definitionsPath, {
+  body: {
+    metadata: { name: 'apps.example.com' },
+    spec: {
+      group: 'example.com',
+      scope: 'Cluster',
+      names: { plural: 'apps', kind: 'App' },
+      versions: [versionWith('v1', { mode: text }), versionWith('v2', { mode: { ...text, default: 'fast' } })],
+    },
+  },
+});
+await waitServed(admin, 'apps.example.com');
+
+const pathOf = (name: string, version = 'v1'): string => `/apis/example.com/${version}/apps/${name}`;
+const merge = (path: string, body: object): Promise<RestAnswer> =>
+  admin.request('PATCH', path, { body, contentType: 'application/merge-patch+json' });
+const apply = (name: string, spec: object, metadata: object = {}, version = 'v1'): Promise<RestAnswer> =>
+  admin.request('PATCH', `${pathOf(name, version)}?fieldManager=operator`, {
+    body: { apiVersion: `example.com/${version}`, kind: 'App', metadata: { name, ...metadata }, spec },
+    contentType: 'application/apply-patch+yaml',
+  });
+/** A large object takes another way through the server. */
+const notes = { small: '', large: 'x'.repeat(largeBytes) };
+
+void t.test('a patch may not clear the resourceVersion if a PUT of the kind needs one', async (t) => {
+  const message = /is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update$/;
+  for (const [name, note] of Object.entries(notes)) {
+    await apply(name, { note });
+    for (const resourceVersion of [null, '', '0']) {
+      const metadata = { resourceVersion };
+      t.match((await merge(pathOf(name), { metadata })).json, { code: 422, message });
+      t.match((await merge(pathOf(`${name}/status`), { metadata })).json, { code: 422, message });
+      t.match((await apply(name, { note }, metadata)).json, { code: 422, message });
+    }
+    t.equal((await merge(pathOf(name), { spec: { size: 1 } })).status, 200);
+    t.equal((await apply(name, { note }, { labels: { a: 'b' } })).status, 200);
+    t.equal((await apply(name, { note })).status, 200, 'an apply that drops all of its metadata keeps the version');
+  }
+  const builtIn = {
+    '/apis/coordination.k8s.io/v1/namespaces/default/leases': 422,
+    '/api/v1/namespaces/default/configmaps': 200,
+  };
+  for (const [path, status] of Object.entries(builtIn)) {
+    await admin.request('POST', path, { body: { metadata: { name: 'a' } } });
+    t.equal((await merge(`${path}/a`, { metadata: { resourceVersion: null } })).status, status, path);
+  }
+});
