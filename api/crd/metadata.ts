@@ -105,7 +105,7 @@ function validateEmbeddedMetadata(value: unknown, path: string): FieldError[] {
     const named = { ...metadata, name: metadata.name || 'fakename' };
     return validateObjectMeta(named, Boolean(metadata.namespace), nameIsPathSegment, path);
   } catch (error) {
-    if (error instanceof DecodeError) return [invalid(path, value, error.message)];
+    if (error instanceof DecodeError || error instanceof TimeError) return [invalid(path, value, error.message)];
     throw error;
   }
 }

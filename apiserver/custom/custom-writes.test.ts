@@ -78,3 +78,11 @@ void t.test('a patch may not clear the resourceVersion if a PUT of the kind need
     t.equal((await merge(`${path}/a`, { metadata: { resourceVersion: null } })).status, status, path);
   }
 });
+
+void t.test('an apply with a bad timestamp in an embedded resource is invalid', async (t) => {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { creationTimestamp: 'soon' } };
+  t.hasStrict((await apply('bad-time', { template: pod })).json, {
+    code: 422,
+    details: { causes: [{ field: 'spec.template.metadata' }] },
+  });
+});
