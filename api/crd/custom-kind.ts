@@ -15,11 +15,11 @@ import type { CustomResourceSubresourceScale } from '../types/apiextensions-v1.t
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { applySchemaDefaults } from './defaulting.ts';
 import { validateListTypes } from './list-types.ts';
-import { coerceEmbedded, decodeMetadata, validateEmbedded } from './metadata.ts';
+import { coerceEmbedded, decodeMetadata, repairEmbedded, validateEmbedded } from './metadata.ts';
 import { dropNulls, prune } from './prune.ts';
 import { ruleRunnerOf, type RuleRunner } from './rule-tree.ts';
 import { validateScaleSpec, validateScaleStatus } from './scale-paths.ts';
-import { propertyOf, type SchemaProps } from './schema-props.ts';
+import { embedded, propertyOf, schemasWithin, type SchemaProps } from './schema-props.ts';
 import { validateValue } from './value-validation.ts';
 
 export interface CustomKindOptions {
@@ -57,6 +57,8 @@ export class CustomKind {
   readonly #options: CustomKindOptions;
   /** the CEL rules; compiled on the first write, because many CRDs never have any objects */
   #rules: { readonly run: RuleRunner | undefined } | undefined;
+  /** found on the first read. Few schemas embed resources, and the others save a walk over each object */
+  #embeds: boolean | undefined;
 
   constructor(options: CustomKindOptions) {
     this.#options = options;
@@ -116,8 +118,15 @@ export class CustomKind {
 
   /** Prunes and defaults, in place, an object that was read from the store. */
   restore(object: JsonObject): void {
-    this.prune(object);
+    this.conform(object);
     this.applyDefaults(object);
+  }
+
+  /** Prunes a stored or converted object in place, and normalizes the metadata of its embedded resources. */
+  conform(object: JsonObject): void {
+    this.prune(object);
+    this.#embeds ??= schemasWithin(this.schema ?? {}).some((each) => each[embedded]);
+    if (this.#embeds) repairEmbedded(object, this.schema);
   }
 
   prune(object: JsonObject): string[] {

@@ -61,6 +61,33 @@ function coerceHead(object: Record<string, unknown>, unknown: string[], path: st
   }
 }
 
+/**
+ * Like `coerceEmbedded`, but it drops malformed fields instead of throwing. It is for objects that no request has
+ * decoded with this schema: an apply, a conversion webhook or an older schema has produced them.
+ */
+export function repairEmbedded(value: unknown, schema: SchemaProps | undefined): void {
+  if (schema === undefined) return;
+  if (Array.isArray(value)) {
+    for (const item of value) repairEmbedded(item, itemsOf(schema));
+  } else if (isObject(value)) {
+    const metadata = value['metadata'];
+    if (schema[embedded] && (metadata === null || isObject(metadata))) value['metadata'] = wellFormed(metadata ?? {});
+    for (const key of Object.keys(value)) repairEmbedded(value[key], fieldSchemaOf(schema, key));
+  }
+}
+
+function wellFormed(metadata: object): ObjectMeta {
+  const fields = Object.entries(metadata).flatMap(([key, value]) => {
+    try {
+      return Object.entries(decodeMetadata({ [key]: value }).metadata);
+    } catch (error) {
+      if (error instanceof DecodeError || error instanceof TimeError) return [];
+      throw error;
+    }
+  });
+  return Object.fromEntries(fields);
+}
+
 /** Checks that embedded objects have apiVersion and kind, and valid metadata. */
 export function validateEmbedded(value: unknown, schema: SchemaProps | undefined, path = ''): FieldError[] {
   if (schema === undefined) return [];

@@ -2,6 +2,7 @@
 import t from 'tap';
 import type { RestAnswer } from '../../client/rest-client.ts';
 import { startTestServer } from '../../testing/api-server.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import { definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 
@@ -11,11 +12,8 @@ const { admin } = server;
 
 const text = { type: 'string' };
 const integer = { type: 'integer' };
-const template = {
-  type: 'object',
-  'x-kubernetes-embedded-resource': true,
-  'x-kubernetes-preserve-unknown-fields': true,
-};
+const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+const template = { ...open, 'x-kubernetes-embedded-resource': true };
 const versionWith = (name: string, fields: object): object => ({
   name,
   served: true,
@@ -38,7 +36,10 @@ await admin.request('POST', definitionsPath, {
       group: 'example.com',
       scope: 'Cluster',
       names: { plural: 'apps', kind: 'App' },
-      versions: [versionWith('v1', { mode: text }), versionWith('v2', { mode: { ...text, default: 'fast' } })],
+      versions: [
+        versionWith('v1', { mode: text, extra: open }),
+        versionWith('v2', { mode: { ...text, default: 'fast' }, extra: template }),
+      ],
     },
   },
 });
@@ -85,4 +86,42 @@ void t.test('an apply with a bad timestamp in an embedded resource is invalid', 
     code: 422,
     details: { causes: [{ field: 'spec.template.metadata' }] },
   });
+});
+
+void t.test('clients read the metadata of embedded resources in its normal form', async (t) => {
+  const podWith = (metadata: object): object => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a', ...metadata },
+  });
+  for (const [size, note] of Object.entries(notes)) {
+    const name = `embeds-${size}`;
+    const { json } = await apply(name, { note, template: podWith({ creationTimestamp: null, labels: {} }) });
+    t.strictSame((json['spec'] as { template: unknown }).template, podWith({}));
+    const labelled = await merge(pathOf(name), { metadata: { labels: { a: 'b' } } });
+    t.equal(labelled.json.metadata?.generation, 1, 'a new label does not change the spec');
+  }
+  await apply('converted', { extra: podWith({ creationTimestamp: null, other: 1 }) });
+  t.strictSame((await admin.request('GET', pathOf('converted', 'v2'))).json['spec'], { extra: podWith({}) });
+});
+
+void t.test('an object stays updatable if a new schema makes its embedded metadata malformed', async (t) => {
+  const name = 'jobs.example.com';
+  const path = '/apis/example.com/v1/jobs';
+  const names = { plural: 'jobs', kind: 'Job' };
+  const spec = { group: 'example.com', scope: 'Cluster', names, versions: [versionWith('v1', { template: open })] };
+  await admin.request('POST', definitionsPath, { body: { metadata: { name }, spec } });
+  await waitServed(admin, name);
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } };
+  const malformed = { template: { ...pod, metadata: { name: 'a', labels: 5 } } };
+  const body = { apiVersion: 'example.com/v1', kind: 'Job', metadata: { name: 'a' }, spec: malformed };
+  t.equal((await admin.request('POST', path, { body })).status, 201);
+  await merge(`${definitionsPath}/${name}`, {
+    spec: { versions: [versionWith('v1', { mode: { ...text, default: 'new' } })] },
+  });
+  await eventually('the new schema is in use', async () =>
+    (await admin.request('GET', `${path}/a`)).text.includes('"mode"'),
+  );
+  const { json } = await merge(`${path}/a/status`, { status: { size: 1 } });
+  t.strictSame(json['spec'], { template: pod, mode: 'new' });
 });

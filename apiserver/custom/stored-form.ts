@@ -84,7 +84,7 @@ export class StoredForm implements ObjectCodec {
     const isOther = new Set(others);
     const merge = (made: KubeObject[]): KubeObject[] => {
       let at = 0;
-      for (const object of made) kind?.prune(object);
+      for (const object of made) kind?.conform(object);
       return objects.map((object) => (isOther.has(object) ? (made[at++] as KubeObject) : object));
     };
     const made = this.#options.converter.convert(others, apiVersion);
