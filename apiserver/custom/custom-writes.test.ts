@@ -125,3 +125,16 @@ void t.test('an object stays updatable if a new schema makes its embedded metada
   const { json } = await merge(`${path}/a/status`, { status: { size: 1 } });
   t.strictSame(json['spec'], { template: pod, mode: 'new' });
 });
+
+void t.test('an unchanged apply and a scale do not add the defaults of another version', async (t) => {
+  for (const [size, note] of Object.entries(notes)) {
+    const name = `defaults-${size}`;
+    const spec = { note, size: 1 };
+    await apply(name, spec);
+    const again = (await apply(name, spec, {}, 'v2')).json;
+    t.equal(again.metadata?.generation, 1);
+    await merge(pathOf(`${name}/scale`, 'v2'), { spec: { replicas: 2 } });
+    t.notMatch((await admin.request('GET', pathOf(name))).text, /"mode"/);
+    t.hasStrict((await apply(name, { note: 'changed' }, {}, 'v2')).json, { spec: { mode: 'fast' } });
+  }
+});

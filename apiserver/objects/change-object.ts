@@ -130,7 +130,7 @@ async function nextVersion(
   return { ...change, reallocate };
 }
 
-/** Adds the defaults and managedFields. */
+/** Adds the defaults and managedFields. An apply sets both itself, and a change of the scale adds no defaults. */
 async function withDefaults(
   write: ObjectWrite,
   live: KubeObject,
@@ -138,9 +138,10 @@ async function withDefaults(
   { hasManagers = false, isComplete = false }: Prepared,
   large: boolean,
 ): Promise<KubeObject> {
-  if (large && !hasManagers && !isComplete) return completeLarge(write, object, live);
+  if (hasManagers) return object;
+  if (large && !isComplete) return completeLarge(write, object, live);
   if (!isComplete) fillDefaults(write.entry, object);
-  if (!hasManagers) await manageConvertedFields(write, live, object);
+  await manageConvertedFields(write, live, object);
   return object;
 }
 

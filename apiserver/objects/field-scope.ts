@@ -10,6 +10,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { siblingsOf } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
+import { fillDefaults } from './object-preparation.ts';
 
 const normal = (object: KubeObject, gvk: GroupVersionKind): KubeObject => normalizeObject(object, gvk);
 
@@ -33,8 +34,9 @@ function converted(entry: ResourceEntry, object: KubeObject, apiVersion: string)
 }
 
 function complete(entry: ResourceEntry, object: KubeObject): KubeObject {
-  if (entry.custom) return clone(object);
-  return applyDefaults(normal(object, gvkOf(entry)), gvkOf(entry));
+  const copy = entry.custom ? clone(object) : normal(object, gvkOf(entry));
+  fillDefaults(entry, copy);
+  return copy;
 }
 
 function zeroOf(entry: ResourceEntry): KubeObject {

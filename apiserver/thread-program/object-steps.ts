@@ -50,9 +50,7 @@ function madeOf(entry: ResourceEntry, input: BodyStep, warn: Warn): KubeObject {
   const live = parsed(input.live);
   if (isApply(ctx)) {
     const clock = { nowMs: () => nowMs };
-    const object = applierOf(ctx, writeOptions(ctx, 'PatchOptions'), clock)(live, fieldScopeOf(entry, subresource));
-    fillDefaults(entry, object);
-    return object;
+    return applierOf(ctx, writeOptions(ctx, 'PatchOptions'), clock)(live, fieldScopeOf(entry, subresource));
   }
   let object: KubeObject;
   if (ctx.method === 'PATCH') {
