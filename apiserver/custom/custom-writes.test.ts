@@ -138,3 +138,12 @@ void t.test('an unchanged apply and a scale do not add the defaults of another v
     t.hasStrict((await apply(name, { note: 'changed' }, {}, 'v2')).json, { spec: { mode: 'fast' } });
   }
 });
+
+void t.test('an empty list of managedFields keeps the managers of a custom object', async (t) => {
+  const { json } = await apply('managed', { size: 1 });
+  const body = { ...json, metadata: { ...json.metadata, managedFields: [] } };
+  t.strictSame((await admin.request('PUT', pathOf('managed'), { body })).json, json);
+  t.strictSame((await merge(pathOf('managed'), { metadata: { managedFields: [] } })).json, json);
+  const reset = await merge(pathOf('managed'), { metadata: { managedFields: [{}] } });
+  t.hasStrict(reset.json, { metadata: { name: 'managed', managedFields: undefined } });
+});
