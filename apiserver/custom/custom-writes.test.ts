@@ -147,3 +147,9 @@ void t.test('an empty list of managedFields keeps the managers of a custom objec
   const reset = await merge(pathOf('managed'), { metadata: { managedFields: [{}] } });
   t.hasStrict(reset.json, { metadata: { name: 'managed', managedFields: undefined } });
 });
+
+void t.test('a deletion that adds or removes no finalizer keeps their order', async (t) => {
+  const finalizers = ['orphan', 'example.com/cleanup'];
+  await apply('held', {}, { finalizers });
+  t.strictSame((await admin.request('DELETE', pathOf('held'))).json.metadata?.finalizers, finalizers);
+});

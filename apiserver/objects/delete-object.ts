@@ -105,6 +105,7 @@ function finalizersAfter(entry: ResourceEntry, current: readonly string[], optio
   const waits = policy === 'Foreground' || (policy === '' && has(foreground) && !orphans);
   const kept = current.filter((finalizer) => finalizer !== orphan && finalizer !== foreground);
   if (entry.ignoresPropagation === true) return kept;
+  if (orphans === has(orphan) && waits === has(foreground)) return [...current];
   return [...kept, ...(orphans ? [orphan] : []), ...(waits ? [foreground] : [])];
 }
 
