@@ -153,3 +153,11 @@ void t.test('a deletion that adds or removes no finalizer keeps their order', as
   await apply('held', {}, { finalizers });
   t.strictSame((await admin.request('DELETE', pathOf('held'))).json.metadata?.finalizers, finalizers);
 });
+
+void t.test('the error for a negative scale names the field of the custom object', async (t) => {
+  await apply('scaled', { size: 1 });
+  t.hasStrict((await merge(pathOf('scaled/scale'), { spec: { replicas: -1 } })).json, {
+    code: 422,
+    details: { kind: 'App', causes: [{ field: '.spec.size' }] },
+  });
+});

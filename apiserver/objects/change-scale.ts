@@ -38,7 +38,8 @@ function withReplicas(access: ScaleAccess<KubeObject>, object: KubeObject, scale
   if (missing !== undefined && replicas === unsetReplicas) {
     throw newBadRequest(`the spec replicas field "${missing}" cannot be empty`);
   }
-  if (replicas < 0) {
+  // a custom kind's own validation refuses a negative count, and names its field
+  if (replicas < 0 && access.setReplicas === undefined) {
     const error = invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
     throw newInvalid(scaleKind, object.metadata?.name ?? '', [error]);
   }
