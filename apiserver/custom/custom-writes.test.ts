@@ -18,6 +18,7 @@ const versionWith = (name: string, fields: object): object => ({
   name,
   served: true,
   storage: name === 'v1',
+  additionalPrinterColumns: [{ name: 'Owner', type: 'string', jsonPath: '.spec.extra.owner' }],
   subresources: { status: {}, scale: { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size' } },
   schema: {
     openAPIV3Schema: {
@@ -160,4 +161,14 @@ void t.test('the error for a negative scale names the field of the custom object
     code: 422,
     details: { kind: 'App', causes: [{ field: '.spec.size' }] },
   });
+});
+
+void t.test('a table shows a null in a string column as <no value>, and a missing field as nothing', async (t) => {
+  const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+  const rowsWith = async (extra: object): Promise<unknown> => {
+    await apply('shown', { extra });
+    return (await admin.request('GET', pathOf('shown'), { headers })).json['rows'];
+  };
+  t.hasStrict(await rowsWith({ owner: null }), [{ cells: ['shown', '<no value>'] }]);
+  t.hasStrict(await rowsWith({ other: 1 }), [{ cells: ['shown', null] }]);
 });

@@ -10,8 +10,8 @@ import { since } from '../../api/columns/human-duration.ts';
 import type { Cell, Columns } from '../../api/columns/columns.ts';
 
 function cellOf(value: unknown, type: string, nowMs: number): Cell {
-  if (type === 'string') return typeof value === 'object' && value !== null ? goJson(value) : goPlain(value);
-  if (value === null || value === undefined) return null;
+  if (value === null || value === undefined) return type === 'string' ? '<no value>' : null;
+  if (type === 'string') return typeof value === 'object' ? goJson(value) : goPlain(value);
   if (largeIntegerOf(value) !== undefined) return type === 'integer' || type === 'number' ? (value as string) : null;
   if (type === 'integer') return typeof value === 'number' ? Math.trunc(value) : null;
   if (type === 'number') return typeof value === 'number' ? value : null;
