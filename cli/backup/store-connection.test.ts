@@ -21,6 +21,13 @@ void t.test('storeAddress refuses a password without a user', async (t) => {
   t.throws(() => storeAddress({ endpoints: 'h:1', password: 'x' }, ''), { message: /^--password needs --user$/ });
 });
 
+void t.test("storeAddress uses etcd's default address only if no flag names a cluster", async (t) => {
+  const dataDir = t.testdir();
+  t.strictSame(storeAddress({}, dataDir).endpoints, ['http://127.0.0.1:2379']);
+  for (const place of [{ dataDir }, { file: 'other.yaml' }])
+    t.throws(() => storeAddress(place, dataDir), { message: /^no cluster in / });
+});
+
 void t.test("storeAddress lists this machine's replica, and then those of the other machines", async (t) => {
   const { config, dataDir } = layoutOn('b', 'A b', t.testdir({ pem: 'x' }));
   saveTable(dataDir, config.machines!);

@@ -73,7 +73,7 @@ const canReread = (path?: string): boolean =>
 
 /**
  * Returns the address from `--endpoints`. Without that flag, returns the address and certificates of the cluster in
- * `dataDir`, or etcd's default address if there is no such cluster.
+ * `dataDir`, or etcd's default address if there is no such cluster and no flag has named one.
  */
 export function storeAddress(options: StoreOptions, dataDir: string): StoreAddress {
   const { endpoints, cacert, cert, key } = options;
@@ -93,7 +93,8 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
       latest: () => ([cacert, cert, key].every(canReread) ? storeAddress(options, dataDir) : address),
     };
   }
-  const layout = findState(dataDir);
+  const isNamed = options.dataDir !== undefined || options.file !== undefined;
+  const layout = isNamed ? loadState(dataDir) : findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
   return localAddress(layout, given, user);
 }
