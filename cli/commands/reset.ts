@@ -51,10 +51,12 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
     removeLinks(links);
     rmSync(join(links, 'kubeconfig'), { force: true }); // an editor may have replaced this link with a file
   }
-  const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
+  const kept = [...new Set([dataDir, ...projects])].flatMap((each) =>
+    removeFolder(each).map((name) => join(each, name)),
+  );
   forgetGoneClusters();
   if (!printsResult) return;
-  const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
+  const stay = kept.length === 0 ? '' : `. Other files stay: ${kept.join(', ')}`;
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
   printLeftUnits(dataDir);
   if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);

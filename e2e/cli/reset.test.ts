@@ -1,9 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { linkTo } from '../../cluster/state/project/links.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { execute, kuorum, kuorumProgram, type Outcome } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
@@ -41,4 +42,14 @@ void t.test('reset does not prompt in a script', async (t) => {
   const dataDir = place('script');
   t.match(await kuorum(['reset', '--data-dir', dataDir]), { code: 0 });
   t.notOk(existsSync(dataDir));
+});
+
+void t.test('reset names each kept file with its own folder', async (t) => {
+  const dataDir = place('linked');
+  const links = join(dir, 'project', '.kuorum');
+  linkTo(dataDir, links);
+  const files = [join(dataDir, 'old.db'), join(links, 'new.db')];
+  for (const file of files) writeFileSync(file, '');
+  const { stdout } = await kuorum(['reset', '--data-dir', links]);
+  t.equal(stdout, `Deleted kuorum and all its data in ${dataDir}. Other files stay: ${files.join(', ')}\n`);
 });
