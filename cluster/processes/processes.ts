@@ -3,7 +3,6 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import { pollUntil } from '../../base/time/poll-until.ts';
 import { type Finding, fault } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
@@ -24,7 +23,6 @@ import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/own-program.ts';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
-import { signalAll } from '../../base/system/signal-all.ts';
 
 /**
  * The record of a component's process in <data-dir>/run. Commands find the process by this file, so no supervisor is
@@ -115,7 +113,7 @@ export function isKnownToBe(layout: Layout, component: string, state: RunState):
 }
 
 /** Ends the shell that restarts a component, so that the component stays down. */
-function endRestarts(layout: Layout, component: string): void {
+export function endRestarts(layout: Layout, component: string): void {
   const run = readRun(layout, component);
   if (run?.restarts !== true || processStartOf(run.pid) !== run.started) return;
   process.kill(run.pid, 'SIGSTOP'); // pause the shell first, so that it cannot restart the component
@@ -359,19 +357,9 @@ export async function untilGone(pid: number): Promise<void> {
   while (processStateOf(pid) !== 'gone') await sleep(5);
 }
 
-/** Sends SIGTERM to the components, and SIGKILL after `graceMs`. It resumes paused ones, so that they can exit. */
-export async function stopProcesses(layout: Layout, components: readonly string[], graceMs: number): Promise<void> {
-  const alive = (): ComponentState[] => components.map((c) => stateOf(layout, c)).filter((c) => c.pid !== undefined);
-  const pids = (): number[] => alive().map(({ pid }) => pid!);
-  for (const component of components) endRestarts(layout, component);
-  for (const { component } of alive()) noteEnd(layout, component, { isStopping: true });
-  signalAll(pids(), 'SIGTERM');
-  signalAll(pids(), 'SIGCONT');
-  await pollUntil(() => alive().length === 0, graceMs, 25);
-  signalAll(pids(), 'SIGKILL');
-  while (alive().length > 0) await sleep(25);
-  for (const component of components) forgetRun(layout, component);
-}
+/** True if a command has begun to stop the component, and its process has not ended yet. */
+export const isStopping = (layout: Layout, component: string): boolean =>
+  readRun(layout, component)?.isStopping === true && stateOf(layout, component).pid !== undefined;
 
 /** Deletes a component's run record, so that it counts as stopped by a command. */
 export const forgetRun = (layout: Layout, component: string): void =>

@@ -1,3 +1,5 @@
+import { sleep } from '../../base/clock.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { signalAll } from '../../base/system/signal-all.ts';
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
@@ -6,7 +8,7 @@ import { linkName } from '../state/config/machine-table.ts';
 import { podShutdownMs } from '../state/layout/kubelet-configuration.ts';
 import { routerName, type Layout } from '../state/layout/layout.ts';
 import { namespacePids } from './port-owner.ts';
-import { stateOf, stopProcesses, untilGone } from './processes.ts';
+import { type ComponentState, endRestarts, forgetRun, isStopping, noteEnd, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
 const defaultGraceMs = 10_000;
@@ -42,6 +44,22 @@ export async function stopComponents(
   if (components.includes(linkName)) await stopProcesses(layout, [linkName], graceMs);
   await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
+}
+
+/** Sends SIGTERM to the components, and SIGKILL after `graceMs`. It resumes paused ones, so that they can exit. */
+export async function stopProcesses(layout: Layout, components: readonly string[], graceMs: number): Promise<void> {
+  const alive = (): ComponentState[] => components.map((c) => stateOf(layout, c)).filter((c) => c.pid !== undefined);
+  const pids = (states = alive()): number[] => states.map(({ pid }) => pid!);
+  for (const component of components) endRestarts(layout, component);
+  // a second SIGTERM would end a component at once, in the middle of its graceful stop
+  const unsignalled = alive().filter(({ component }) => !isStopping(layout, component));
+  for (const { component } of unsignalled) noteEnd(layout, component, { isStopping: true });
+  signalAll(pids(unsignalled), 'SIGTERM');
+  signalAll(pids(), 'SIGCONT');
+  await pollUntil(() => alive().length === 0, graceMs, 25);
+  signalAll(pids(), 'SIGKILL');
+  while (alive().length > 0) await sleep(25);
+  for (const component of components) forgetRun(layout, component);
 }
 
 /** Stops the router and removes the outer namespaces that all nodes share, unless a node's init process still runs. */

@@ -12,7 +12,7 @@ import { votersOf } from '../../members/replica-roles.ts';
 import { StoreAdmin, memberOf } from '../../members/store-admin.ts';
 import { endClients, killComponent } from '../../processes/component-signals.ts';
 import { mayAnswer } from '../../processes/other-machines.ts';
-import { stopProcesses } from '../../processes/processes.ts';
+import { stopProcesses } from '../../processes/stop-components.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
 import { describeMember } from '../../members/status/describe.ts';
