@@ -1,5 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import { pollUntil } from '../../base/time/poll-until.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { signalAll } from '../../base/system/signal-all.ts';
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
@@ -8,7 +9,16 @@ import { linkName } from '../state/config/machine-table.ts';
 import { podShutdownMs } from '../state/layout/kubelet-configuration.ts';
 import { routerName, type Layout } from '../state/layout/layout.ts';
 import { namespacePids } from './port-owner.ts';
-import { type ComponentState, endRestarts, forgetRun, isStopping, noteEnd, stateOf, untilGone } from './processes.ts';
+import {
+  type ComponentState,
+  endRestarts,
+  everyComponent,
+  forgetRun,
+  isStopping,
+  noteEnd,
+  stateOf,
+  untilGone,
+} from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
 const defaultGraceMs = 10_000;
@@ -44,6 +54,15 @@ export async function stopComponents(
   if (components.includes(linkName)) await stopProcesses(layout, [linkName], graceMs);
   await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
+}
+
+/**
+ * Finishes the stops that an interrupted command has begun. Otherwise those components would count as running, and
+ * exit a moment later. The caller must hold the cluster's lock.
+ */
+export async function finishStops(layout: Layout): Promise<void> {
+  const stopping = everyComponent(layout).filter((name) => isStopping(layout, name));
+  if (stopping.length > 0) await longWaits.during('the components to stop', stopComponents(layout, stopping));
 }
 
 /** Sends SIGTERM to the components, and SIGKILL after `graceMs`. It resumes paused ones, so that they can exit. */

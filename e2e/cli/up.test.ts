@@ -4,6 +4,8 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { parse } from 'yaml';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
+import { noteEnd, stateOf } from '../../cluster/processes/processes.ts';
+import { loadState } from '../../cluster/state/layout/state.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { Foreground } from '../testing/foreground.ts';
@@ -172,6 +174,21 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     await cluster.run('kill', 'node-1');
     t.equal((await cluster.status()).nodes[0]?.stopReason, 'killed with `kuorum kill`');
     await cluster.run('start', 'node-1');
+  });
+
+  await t.test('`up` and `start` restart a component whose stop was interrupted', async (t) => {
+    const layout = loadState(dataDir);
+    for (const command of [
+      ['up', '--detach'],
+      ['start', 'node-1'],
+    ]) {
+      const { pid } = stateOf(layout, 'node-1');
+      await cluster.run('pause', 'node-1'); // so that the node is still stopping when the command begins
+      noteEnd(layout, 'node-1', { isStopping: true });
+      process.kill(pid!, 'SIGTERM');
+      t.match(await cluster.run(...command), /node-1 +ready/);
+      t.strictSame(leftOf([pid!]), []);
+    }
   });
 
   await t.test('the commands kubeconfig, logs and status print their output', async (t) => {

@@ -14,6 +14,7 @@ import { isOfCluster } from '../../state/layout/layout.ts';
 import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
+import { finishStops } from '../../processes/stop-components.ts';
 import type { ClusterFolder } from '../../state/project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
 import {
@@ -117,6 +118,7 @@ export async function withClusterFolder<T>(
         noteOrigin(dataDir, projectOrigin(folder));
         // the project folder is gone or inaccessible, but the cluster is still in use, so forget that folder
       } else if (isProjectUnreachable(dataDir)) noteOrigin(dataDir, { links: undefined });
+      if (hasCluster(dataDir)) await finishStops(loadState(dataDir));
       return await work(dataDir);
     } finally {
       if (isLinked && hasCluster(dataDir)) linkTo(dataDir, folder);
