@@ -22,7 +22,7 @@ export { exportSettingsOf } from './components/log-export/export-settings.ts';
 export { isSingleProcess, refuseSingleProcess, singleProcessText } from './processes/lifecycle/single-process.ts';
 export { exportVariablesIn } from './processes/export-variables.ts';
 export { finishStops } from './processes/stop-components.ts';
-export { keptExportVariables } from './processes/processes.ts';
+export { isKnownToBe, keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';
 export { damageIn, healingText, healingsOf, isRejoining } from './members/damage.ts';
 export { damageOf, everStarted, lostReplicas, noteStarted, replicasToHeal } from './members/lost-replicas.ts';

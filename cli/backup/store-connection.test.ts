@@ -1,10 +1,14 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
+import { noteStart, stateOf } from '../../cluster/processes/processes.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { saveTable } from '../../cluster/state/config/machine-table.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { etcdError } from '../../store/etcd/state-machine/errors.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { StoreConnection, checkAddress, storeAddress } from './store-connection.ts';
 
@@ -35,6 +39,19 @@ void t.test("storeAddress lists this machine's replica, and then those of the ot
   const pem = join(dataDir, 'pem');
   const { endpoints } = storeAddress({ cacert: pem, cert: pem, key: pem }, dataDir);
   t.strictSame(endpoints, ['https://127.0.0.1:6464', 'https://127.0.0.1:6454']);
+});
+
+void t.test('storeAddress lists a paused replica last', async (t) => {
+  const layout = saveState({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ pem: 'x' }) });
+  const replica = spawn('cat');
+  t.teardown(() => replica.kill('SIGKILL'));
+  mkdirSync(layout.runDir, { recursive: true });
+  noteStart(layout, 'replica-1', replica.pid, 0);
+  replica.kill('SIGSTOP');
+  await eventually('replica-1 is paused', () => stateOf(layout, 'replica-1').state === 'paused');
+  const pem = join(layout.dataDir, 'pem');
+  const { endpoints } = storeAddress({ cacert: pem, cert: pem, key: pem }, layout.dataDir);
+  t.strictSame(endpoints, ['https://127.0.0.1:6464', 'https://127.0.0.1:6474', 'https://127.0.0.1:6454']);
 });
 
 void t.test('the latest address has renewed certificates', async (t) => {

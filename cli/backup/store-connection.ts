@@ -10,7 +10,7 @@ import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
-import { readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
+import { isKnownToBe, readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
@@ -64,7 +64,10 @@ function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAdd
     key: given.key ?? pki('apiserver-etcd-client.key'),
   };
   const latest = (): StoreAddress => localAddress(loadState(layout.dataDir), given, user);
-  return { endpoints: allReplicas(layout).map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
+  // try paused replicas last: they accept connections, so a call to them ends only with its timeout
+  const rank = (name: string): number => Number(isKnownToBe(layout, name, 'paused'));
+  const replicas = allReplicas(layout).toSorted((a, b) => rank(a.name) - rank(b.name));
+  return { endpoints: replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
 }
 
 /** False for a deleted file, and for a pipe, which can be read only once. */
