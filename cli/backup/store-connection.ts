@@ -10,7 +10,7 @@ import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
-import { readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
+import { isKnownToBe, readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
@@ -64,7 +64,10 @@ function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAdd
     key: given.key ?? pki('apiserver-etcd-client.key'),
   };
   const latest = (): StoreAddress => localAddress(loadState(layout.dataDir), given, user);
-  return { endpoints: allReplicas(layout).map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
+  // try paused replicas last: they accept connections, so a call to them ends only with its timeout
+  const rank = (name: string): number => Number(isKnownToBe(layout, name, 'paused'));
+  const replicas = allReplicas(layout).toSorted((a, b) => rank(a.name) - rank(b.name));
+  return { endpoints: replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
 }
 
 /** False for a deleted file, and for a pipe, which can be read only once. */
@@ -73,7 +76,7 @@ const canReread = (path?: string): boolean =>
 
 /**
  * Returns the address from `--endpoints`. Without that flag, returns the address and certificates of the cluster in
- * `dataDir`, or etcd's default address if there is no such cluster.
+ * `dataDir`, or etcd's default address if there is no such cluster and no flag has named one.
  */
 export function storeAddress(options: StoreOptions, dataDir: string): StoreAddress {
   const { endpoints, cacert, cert, key } = options;
@@ -93,7 +96,8 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
       latest: () => ([cacert, cert, key].every(canReread) ? storeAddress(options, dataDir) : address),
     };
   }
-  const layout = findState(dataDir);
+  const isNamed = options.dataDir !== undefined || options.file !== undefined;
+  const layout = isNamed ? loadState(dataDir) : findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
   return localAddress(layout, given, user);
 }
