@@ -21,7 +21,6 @@ export { notifyReady, takeNotifySocket } from './processes/lifecycle/notify-syst
 export { exportSettingsOf } from './components/log-export/export-settings.ts';
 export { isSingleProcess, refuseSingleProcess, singleProcessText } from './processes/lifecycle/single-process.ts';
 export { exportVariablesIn } from './processes/export-variables.ts';
-export { finishStops } from './processes/stop-components.ts';
 export { isKnownToBe, keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';
 export { damageIn, healingText, healingsOf, isRejoining } from './members/damage.ts';

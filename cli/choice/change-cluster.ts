@@ -1,6 +1,6 @@
 import { notice } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
-import { changeCluster as change, finishStops, renewLinks } from '../../cluster/cluster.ts';
+import { changeCluster as change, renewLinks } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 
 /** Makes this command print what it is waiting for during a long wait. */
@@ -9,9 +9,5 @@ export const reportLongWaits = (): void => void (longWaits.tell = notice);
 /** Runs `work` under the cluster's lock, so that no other command changes the cluster meanwhile. */
 export function changeCluster<T>(dataDir: string, work: (layout: Layout) => Promise<T>): Promise<T> {
   reportLongWaits();
-  const locked = async (layout: Layout): Promise<T> => {
-    await finishStops(layout);
-    return work(layout).finally(() => renewLinks(layout.dataDir));
-  };
-  return change(dataDir, locked, notice);
+  return change(dataDir, (layout) => work(layout).finally(() => renewLinks(layout.dataDir)), notice);
 }

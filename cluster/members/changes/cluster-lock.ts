@@ -9,6 +9,7 @@ import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 import { refuseRoot } from '../../state/folders/cluster-owner.ts';
 import { forgetCopiedRuns } from '../../processes/copied-runs.ts';
+import { finishStops } from '../../processes/stop-components.ts';
 import { refuseSingleProcess } from '../../processes/lifecycle/single-process.ts';
 
 /** How long to wait for the lock. Long enough for another command to stop a component, and usually to start one. */
@@ -79,6 +80,7 @@ export async function changeCluster<T>(
   refuseRoot(dataDir);
   refuseSingleProcess(layout);
   return withClusterLock(dataDir, async () => {
+    await finishStops(loadState(dataDir));
     await finishWork(loadState(dataDir), say);
     return change(loadState(dataDir));
   });
