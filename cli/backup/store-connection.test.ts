@@ -71,6 +71,14 @@ void t.test('checkAddress warns only if ETCDCTL_ENDPOINTS names another store th
   t.equal(checkAddress(address, {}, {}), undefined);
 });
 
+void t.test('checkAddress warns that --endpoints overrides a named cluster', async (t) => {
+  for (const place of [{ dataDir: 'a' }, { file: 'a.yaml' }])
+    t.match(
+      checkAddress({ endpoints: ['h:1'], tls: {} }, { endpoints: 'h:1', ...place }, {}),
+      /no effect with --endpoints/,
+    );
+});
+
 void t.test('checkAddress names the files that are no pair', async (t) => {
   const address = { endpoints: ['h:1'], tls: { cert: 'x', key: 'y' } };
   t.throws(() => checkAddress(address, { cert: 'a', key: 'b' }, {}), { message: /^--cert a and --key b must be/ });

@@ -102,7 +102,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   return localAddress(layout, given, user);
 }
 
-/** Throws if `--cert` and `--key` do not match. Returns a warning if ETCDCTL_ENDPOINTS names another store. */
+/** Throws if `--cert` and `--key` do not match. Returns a warning if an ignored setting may name another store. */
 export function checkAddress(
   { endpoints, tls }: StoreAddress,
   options: StoreOptions,
@@ -113,6 +113,8 @@ export function checkAddress(
     throw new UserError(
       `--cert ${options.cert} and --key ${options.key} must be a certificate and its own key, in PEM format`,
     );
+  if (options.endpoints !== undefined && (options.dataDir ?? options.file) !== undefined)
+    return "--data-dir and -f have no effect with --endpoints. For the store's certificates, use --cacert, --cert and --key";
   const ignored = environment['ETCDCTL_ENDPOINTS'];
   if (!ignored || options.endpoints !== undefined) return undefined;
   if (ignored.split(',').some((endpoint) => endpoints.includes(urlOf(endpoint, tls)))) return undefined;
