@@ -8,6 +8,7 @@ import { silentLog, type Log } from '../../base/log.ts';
 import { isMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
+import { nextTurn } from '../../base/time/slices.ts';
 import { BackendError, visitEntries } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, VisitEntry, WriteOp } from './backend.ts';
 import { cutAtGap } from './level-files/cut-at-gap.ts';
@@ -50,6 +51,7 @@ const readBatchEntries = 2000;
 /** how much an iterator reads per call; the default of 16 KiB holds only about 45 entries */
 const readBatchBytes = 1024 * 1024;
 const replaceBatchBytes = 4 * 1024 * 1024;
+const opsPerTurn = 5000;
 const views = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 
 function undefinedIfMissing(error: NodeJS.ErrnoException): undefined {
@@ -251,15 +253,16 @@ export class LevelBackend implements Backend {
       await this.#db.compactRange(noKey, noKey, views);
       this.#logBytes = 0;
     }
-    // a raw batch does not check this, and would crash the process
-    if (this.#db.status !== 'open') throw new BackendError('unusable', `the store ${this.#directory} is closed`);
     const batch = this.#batch;
     try {
-      for (const { key, value } of ops) {
+      for (const [i, { key, value }] of ops.entries()) {
+        if ((i + 1) % opsPerTurn === 0) await nextTurn();
         this.#logBytes += key.length + (value?.length ?? 0) + entryOverheadBytes;
         if (value === undefined) batch._del(key);
         else batch._put(key, value);
       }
+      // a raw batch does not check this, and would crash the process
+      if (this.#db.status !== 'open') throw new BackendError('unusable', `the store ${this.#directory} is closed`);
       await batch._write({});
     } finally {
       batch._clear();
@@ -389,9 +392,8 @@ export class LevelBackend implements Backend {
   /** Deletes the inactive databases: the old one after `replace`, and any that a crash in `replace` left behind. */
   async #removeOthers(): Promise<void> {
     for (const file of await readdir(this.#directory)) {
-      if (file !== this.#name && file.startsWith('db-')) {
-        await rm(join(this.#directory, file), { recursive: true, force: true });
-      }
+      if (file === this.#name || !file.startsWith('db-')) continue;
+      await rm(join(this.#directory, file), { recursive: true, force: true });
     }
   }
 }

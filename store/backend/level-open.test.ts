@@ -1,8 +1,9 @@
 import { mkdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
+import { nextTurn } from '../../base/time/slices.ts';
 import { LevelBackend } from './level-backend.ts';
-import { dump, from, put } from './testing/conformance.ts';
+import { b, dump, from, put } from './testing/conformance.ts';
 
 void t.test("an I/O error at opening does not count as damage, whatever the folder's name", async (t) => {
   const names = ['plain', 'corruption-test', 'checksums'];
@@ -35,4 +36,23 @@ void t.test('a write that still waits when the backend closes is rejected', asyn
     t.rejects(backend.write([put('a', '1')]), /is closed$/),
     backend.close(),
   ]);
+});
+
+void t.test('a large write lets other work run while it is copied, and readers see all of it or nothing', async (t) => {
+  const backend = await LevelBackend.open(t.testdir());
+  let copied = 0;
+  const ops = Array.from({ length: 20_000 }, (_, i) => ({
+    key: b(`k${i}`),
+    get value() {
+      copied++;
+      return b('v');
+    },
+  }));
+  const writing = backend.write(ops);
+  await nextTurn();
+  t.ok(copied > 0 && copied < ops.length, `${copied} operations were copied in one turn`);
+  t.equal(await dump(backend), '');
+  await writing;
+  t.equal((await dump(backend)).split(' ').length, ops.length);
+  await backend.close();
 });
