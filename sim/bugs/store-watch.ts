@@ -93,13 +93,18 @@ export const watchBugs: readonly Bug[] = [
     edits: [
       {
         file: 'store/etcd/services/watch-service.ts',
-        find: 'const parts = fragment ? fragments(events, this.#context.limits.maxRequestBytes) : [events];',
-        replace: 'const parts = fragment ? [events] : fragments(events, 1);',
+        find: 'fragment ? fragments(events, this.#context.limits.maxRequestBytes) : [events]',
+        replace: 'fragment ? [events] : fragments(events, 1)',
       },
       {
         file: 'store/etcd/services/watch-service.ts',
-        find: 'prevKv, fragment: more });',
-        replace: 'prevKv, fragment: more && fragment });',
+        find: 'fragment || kept.length === 1 ? kept : [kept.flat()];',
+        replace: 'kept;',
+      },
+      {
+        file: 'store/etcd/services/watch-service.ts',
+        find: 'fragment: more })',
+        replace: 'fragment: more && fragment })',
       },
     ],
   },

@@ -8,6 +8,7 @@ export class Change {
   readonly #history: History;
   readonly #position: Position;
   readonly name: KeyName;
+  readonly sub: number;
   /** 0 put, 1 delete */
   readonly type: 0 | 1;
   #event: StoreEvent | undefined;
@@ -16,6 +17,7 @@ export class Change {
     this.#history = history;
     this.#position = position;
     this.name = log.name(position);
+    this.sub = log.sub(position);
     this.type = log.version(position) === 0 ? 1 : 0;
   }
 
@@ -57,15 +59,13 @@ export class History {
     this.#last = revision;
   }
 
-  /** changes in order; undefined if the revision is compacted or in the future */
-  changesAt(revision: number): Change[] | undefined {
+  /** up to `limit` changes in order, from `sub` on; undefined if the revision is compacted or in the future */
+  changesAt(revision: number, sub = 0, limit = Infinity): Change[] | undefined {
     if (revision < this.#first || revision > this.#last) return undefined;
     const changes: Change[] = [];
-    this.#log.visitFrom(revision, (position) => {
-      if (this.#log.modRevision(position) !== revision) return false;
-      changes.push(new Change(this, this.#log, position));
-      return true;
-    });
+    const visit = (position: Position): boolean =>
+      this.#log.modRevision(position) === revision && changes.push(new Change(this, this.#log, position)) < limit;
+    this.#log.visitFrom(revision, visit, sub);
     return changes;
   }
 

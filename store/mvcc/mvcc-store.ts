@@ -249,8 +249,8 @@ export class MvccStore {
   }
 
   /** Like `commitAt`, but builds events only on demand. Returns [] if the revision is compacted or in the future. */
-  changesAt(revision: number): readonly Change[] {
-    return this.#history.changesAt(revision) ?? [];
+  changesAt(revision: number, sub?: number, limit?: number): readonly Change[] {
+    return this.#history.changesAt(revision, sub, limit) ?? [];
   }
 
   /**

@@ -237,7 +237,7 @@ class Member implements EtcdMember {
       restored: () => {
         this.#membership.restored();
         this.#lessor.extendAll();
-        this.#hub.restored();
+        this.#hub.catchUp();
         this.#auth.restored();
         this.#arrival.check();
       },

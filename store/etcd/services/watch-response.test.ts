@@ -31,7 +31,8 @@ void t.test('WatchResponseEncoder produces the same bytes as the plain codec, fo
       for (const fragment of [false, true]) {
         const events = [put, gone];
         const shown = prevKv ? events : events.map(({ type, kv }) => ({ type, kv }));
-        const made = watchAnswerCodec.encode(encoder.encode({ header, watchId, events, prevKv, fragment }));
+        const delivery = { header, watchId, events: encoder.encodeEvents(events, prevKv), fragment };
+        const made = watchAnswerCodec.encode(encoder.encode(delivery));
         const whole = codec.encode({ header, watchId, events: shown, fragment });
         t.equal(Buffer.compare(made, whole), 0, `${watchId} ${prevKv} ${fragment}`);
       }
@@ -42,7 +43,7 @@ void t.test('WatchResponseEncoder produces the same bytes as the plain codec, fo
 
 void t.test('the encoded header changes when the revision or the term changes', (t) => {
   const encoder = new WatchResponseEncoder();
-  const delivery = { watchId: 1, events: [put], prevKv: false, fragment: false };
+  const delivery = { watchId: 1, events: encoder.encodeEvents([put], false), fragment: false };
   for (const [revision, raftTerm] of [
     [9, 3],
     [9, 3],
@@ -69,10 +70,10 @@ void t.test('each watcher gets its own events, and watchers of the same events s
   const others = ['c', 'd', 'e'].map((key) => ({ ...put, kv: kv(key, 9) }));
   for (let watchId = 0; watchId < 50; watchId++) {
     const events = [put, ...others.filter(() => random.next() < 0.5)];
-    const delivery = { header, watchId, events, prevKv: true, fragment: false };
+    const delivery = { header, watchId, events: encoder.encodeEvents(events, true), fragment: false };
     const first = encoder.encode(delivery);
     t.equal(Buffer.compare(watchAnswerCodec.encode(first), codec.encode({ header, watchId, events })), 0);
-    t.equal(encoder.encode({ ...delivery, events: [...events] }).parts.at(-1), first.parts.at(-1));
+    t.equal(encoder.encodeEvents([...events], true).at(-1), first.parts.at(-1));
   }
   t.end();
 });

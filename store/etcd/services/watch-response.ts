@@ -16,9 +16,8 @@ export const watchAnswerCodec: MessageCodec<WatchAnswer> = orEncoded<Loose<Watch
 export interface Delivery {
   readonly header: ResponseHeader;
   readonly watchId: number;
-  /** at least one */
-  readonly events: readonly StoreEvent[];
-  readonly prevKv: boolean;
+  /** the results of `encodeEvents` */
+  readonly events: readonly Uint8Array[];
   /** more events of the same revision follow */
   readonly fragment: boolean;
 }
@@ -43,10 +42,10 @@ export class WatchResponseEncoder {
   readonly #ids: Uint8Array[] = [];
   #header: { readonly revision: number; readonly raftTerm: number; readonly bytes: Uint8Array } | undefined;
 
-  encode({ header, watchId, events, prevKv, fragment }: Delivery): EncodedMessage {
+  encode({ header, watchId, events, fragment }: Delivery): EncodedMessage {
     const parts = [this.#headerBytes(header), this.#idBytes(watchId)];
     if (fragment) parts.push(fragmentField);
-    for (const part of this.#eventParts(events, prevKv)) parts.push(part);
+    for (const part of events) parts.push(part);
     return new EncodedMessage(parts);
   }
 
@@ -67,7 +66,8 @@ export class WatchResponseEncoder {
     return this.#ids[watchId]!;
   }
 
-  #eventParts(events: readonly StoreEvent[], prevKv: boolean): readonly Uint8Array[] {
+  /** requires at least one event */
+  encodeEvents(events: readonly StoreEvent[], prevKv: boolean): readonly Uint8Array[] {
     const cache = prevKv ? this.#withPrevious : this.#plain;
     const known = cache.get(events[0]!);
     if (known?.events.length === events.length && known.events.every((event, i) => event === events[i])) {

@@ -24,6 +24,8 @@ interface Registered {
   readonly watcher: Watcher;
   readonly progressNotify: boolean;
   readonly fragment: boolean;
+  /** encoded lists of events that wait for the rest of their revision */
+  readonly kept: (readonly Uint8Array[])[];
 }
 
 const sizeOf = (event: StoreEvent): number =>
@@ -79,19 +81,22 @@ class WatchCall implements WatchOutlet {
     }
   }
 
-  deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number): boolean {
+  deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number, continues: boolean): boolean {
     const registered = this.#byWatcher.get(watcher);
     if (registered === undefined) return true;
+    const { id, fragment, kept } = registered;
+    for (const part of fragment ? fragments(events, this.#context.limits.maxRequestBytes) : [events]) {
+      if (part.length > 0) kept.push(this.#encoder.encodeEvents(part, watcher.options.prevKv));
+    }
+    if (continues) return true;
     const header = headerOf(this.#context, revision);
-    const { id, fragment } = registered;
-    const parts = fragment ? fragments(events, this.#context.limits.maxRequestBytes) : [events];
+    const parts = fragment || kept.length === 1 ? kept : [kept.flat()];
     let writable = true;
     for (const [i, part] of parts.entries()) {
       const more = i < parts.length - 1;
-      const { prevKv } = watcher.options;
-      const answer = this.#encoder.encode({ header, watchId: id, events: part, prevKv, fragment: more });
-      writable = this.#stream.send(answer);
+      writable = this.#stream.send(this.#encoder.encode({ header, watchId: id, events: part, fragment: more }));
     }
+    kept.length = 0;
     return writable;
   }
 
@@ -166,7 +171,7 @@ class WatchCall implements WatchOutlet {
       noDelete: request.filters.includes(filter.noDelete),
     });
     const { progressNotify, fragment } = request;
-    const registered: Registered = { id, watcher, progressNotify, fragment };
+    const registered: Registered = { id, watcher, progressNotify, fragment, kept: [] };
     this.#byId.set(id, registered);
     this.#byWatcher.set(watcher, registered);
   }

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { addToGroup } from '../../../base/grouped.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { nextTurn } from '../../../base/time/slices.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
@@ -22,7 +23,7 @@ class Recorder implements WatchOutlet {
   readonly seen: string[] = [];
   full = false;
   #drain = (): void => {};
-  deliver(_watcher: Watcher, events: readonly StoreEvent[], revision: number): boolean {
+  deliver(_watcher: Watcher, events: readonly StoreEvent[], revision: number, _continues: boolean): boolean {
     const list = events.map((e) => `${e.type ? '-' : '+'}${keyName(e.kv.key)}@${e.kv.modRevision}`);
     this.seen.push(`${list.join(' ')} to ${revision}`);
     return !this.full;
@@ -101,7 +102,7 @@ void t.test('a watch from a future revision gets no older events (etcd issue 202
   const { recorder, hub, put, watch } = make();
   watch('a', '', 5);
   put('a', 'a');
-  hub.restored();
+  hub.catchUp();
   put('a', 'a');
   t.strictSame(recorder.take(), ['+a@5 to 5']);
   t.end();
@@ -174,9 +175,9 @@ void t.test('thousands of watchers that lag at the same revision share one read 
   put(...Array.from({ length: 3000 }, (_, i) => `k${i % 1000}`));
   let looks = 0;
   const changesAt = store.changesAt.bind(store);
-  store.changesAt = (revision) => {
+  store.changesAt = (...args) => {
     looks++;
-    return changesAt(revision);
+    return changesAt(...args);
   };
   for (let i = 0; i < 1000; i++) watch(`k${i}`, '', 2);
   for (let i = 0; i < 1000; i++) watch(`k${i}`, `k${i}0`, 2);
@@ -236,9 +237,9 @@ void t.test('watchers that lag at any revisions cost about two reads of the hist
   put(...Array.from({ length: commits }, () => 'other'), 'k');
   let reads = 0;
   const changesAt = store.changesAt.bind(store);
-  store.changesAt = (revision) => {
+  store.changesAt = (...args) => {
     reads++;
-    return changesAt(revision);
+    return changesAt(...args);
   };
   for (let seed = 1; seed <= 2; seed++) {
     reads = 0;
@@ -267,4 +268,32 @@ void t.test('on a slow stream, the watcher that lags most does not get every tur
     recorder.drain();
   }
   t.ok(recorder.take().some((line) => line.startsWith('+quiet')));
+});
+
+void t.test('a revision with many changes is read in slices, and only the last one ends the response', async (t) => {
+  const { store, hub, recorder, outlet, put, watch } = make();
+  const keys = Array.from({ length: 12_000 }, (_, i) => `k${10_000 + i}`);
+  put(...keys);
+  const revision = store.revision + 1;
+  const calls = new Map<Watcher, string[]>();
+  recorder.deliver = (watcher, events, upTo, continues) => {
+    addToGroup(calls, watcher, `${events.length} to ${upTo}${continues ? '…' : ''}`);
+    return true;
+  };
+  const synced = watch('k', 'l');
+  const first = watch(keys[0]!);
+  const other = watch('z');
+  const older = watch('k', 'l', revision - 1);
+  store.deleteRange({ key: b('k'), rangeEnd: b('l') });
+  put('z');
+  hub.requestProgress(outlet);
+  await nextTurn();
+  const late = watch('k', 'l', revision);
+  while (hub.laggingCount > 0) await nextTurn();
+  const slices = [`5000 to ${revision}…`, `5000 to ${revision}…`, `2000 to ${revision}`];
+  t.strictSame([calls.get(synced), calls.get(late)], [slices, slices]);
+  t.strictSame(calls.get(older), [`1 to ${revision - 1}`, ...slices]);
+  t.strictSame(calls.get(first), [`1 to ${revision}…`, `0 to ${revision}`]);
+  t.strictSame(calls.get(other), [`1 to ${revision + 1}`]);
+  t.strictSame(recorder.take(), [`progress ${revision + 1}`]);
 });

@@ -17,8 +17,11 @@ export interface WatchOptions {
 
 /** The stream that receives a watcher's events. Several watchers can share one stream. */
 export interface WatchOutlet {
-  /** Returns false if the transport's buffer is full. The hub then waits for `drained` before it sends more. */
-  deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number): boolean;
+  /**
+   * Returns false if the transport's buffer is full. The hub then waits for `drained` before it sends more. If
+   * `continues` is true, the outlet must keep the events until a later call completes their revision.
+   */
+  deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number, continues: boolean): boolean;
   /** called when the watcher's next revision has been compacted; the hub then removes the watcher */
   compacted(watcher: Watcher, compactRevision: number): void;
   /** called after `requestProgress`, once all watchers of the outlet have received all events up to `revision` */
@@ -31,6 +34,10 @@ export class Watcher {
   readonly outlet: Outlet;
   /** the next revision to report. It is not advanced while the watcher is synced, and may be a future revision */
   next: number;
+  /** the first sub-revision of `next` that the hub has not read for this watcher */
+  nextSub = 0;
+  /** true if the outlet keeps some events of revision `next` */
+  isPartial = false;
   /** synced watchers get each commit; others catch up from the history */
   synced = false;
   closed = false;
@@ -65,6 +72,8 @@ export class Outlet {
 
 /** the maximum number of commits to scan for lagging watchers in one turn of the event loop */
 const feedCommitsMax = 2000;
+/** a revision with more changes is read in slices of this size, one per turn of the event loop */
+const feedChangesMax = 5000;
 /** the approximate size of a response for a lagging watcher; the events of one revision are never split */
 const feedBytesMax = 1024 * 1024;
 /** the approximate limit of bytes sent to all lagging watchers in one turn of the event loop */
@@ -169,7 +178,9 @@ export class WatchHub {
     const found = new Map<Watcher, StoreEvent[]>();
     if (!this.#synced.isEmpty) {
       for (let r = first; r <= store.revision; r++) {
-        for (const change of store.changesAt(r)) {
+        const changes = store.changesAt(r, 0, feedChangesMax + 1);
+        if (changes.length > feedChangesMax) return this.catchUp();
+        for (const change of changes) {
           this.#synced.visit(change.name, (watcher) => addEvent(found, watcher, change, r));
         }
       }
@@ -179,11 +190,8 @@ export class WatchHub {
     for (const outlet of this.#outlets) this.#maybeProgress(outlet);
   }
 
-  /**
-   * Call it after the store was restored from a snapshot. Watchers catch up from the restored history; those that start
-   * at a future revision keep waiting.
-   */
-  restored(): void {
+  /** Lets all watchers read the new revisions from the history. Call it after the store is restored from a snapshot. */
+  catchUp(): void {
     for (const outlet of this.#outlets) {
       for (const watcher of outlet.watchers) {
         if (!watcher.synced) continue;
@@ -219,7 +227,8 @@ export class WatchHub {
   #deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number): void {
     const { outlet } = watcher;
     watcher.busy = true;
-    if (outlet.sink.deliver(watcher, events, revision)) return;
+    watcher.isPartial = watcher.nextSub > 0;
+    if (outlet.sink.deliver(watcher, events, revision, watcher.isPartial)) return;
     outlet.blocked = true;
     void this.#resumeWhenDrained(outlet);
   }
@@ -266,10 +275,11 @@ export class WatchHub {
     const store = this.#store();
     const missed = new Map<Watcher, Missed>();
     const index = new WatcherIndex<Watcher>();
-    const from = this.#nextSliceStart();
-    if (from === Infinity) return false;
+    const first = this.#nextToServe();
+    if (first === undefined) return false;
+    const { next: from, nextSub: sub } = first;
     this.#servesOldest = !this.#servesOldest;
-    let until = Math.min(this.#seen, from + feedCommitsMax - 1);
+    const until = sub > 0 ? from : Math.min(this.#seen, from + feedCommitsMax - 1);
     for (const watcher of this.#lagging) {
       const { outlet, next } = watcher;
       if (outlet.blocked) continue;
@@ -280,41 +290,47 @@ export class WatchHub {
         this.cancel(watcher);
         continue;
       }
-      if (next < from || next > until) continue;
+      if (next < from || next > until || watcher.nextSub !== sub) continue;
       missed.set(watcher, { events: [], bytes: 0 });
       index.add(watcher);
     }
-    until = this.#gather(index, missed, from, until);
-    for (const [watcher, { events, until: enough = until }] of missed) {
-      if (watcher.next <= enough && !watcher.closed && !watcher.outlet.blocked) this.#advance(watcher, events, enough);
+    const end = this.#gather(index, missed, first, until);
+    for (const [watcher, { events, until: enough = end.revision }] of missed) {
+      if (watcher.next > enough || watcher.closed || watcher.outlet.blocked) continue;
+      watcher.nextSub = end.nextSub;
+      this.#advance(watcher, events, enough);
     }
     return true;
   }
 
   /**
-   * Returns the revision at which the next scan starts, or Infinity if no watcher can receive events. Scans alternate
-   * between the next watcher in turn, so that none starves, and the one that lags most, so that it joins the others.
+   * Returns the watcher at which the next scan starts, if any can receive events. Scans alternate between the next
+   * watcher in turn, so that none starves, and the one that lags most, so that it joins the others.
    */
-  #nextSliceStart(): number {
-    let oldest = Infinity;
-    for (const { outlet, next } of this.#lagging) {
-      if (outlet.blocked) continue;
-      if (!this.#servesOldest) return next;
-      oldest = Math.min(oldest, next);
+  #nextToServe(): Watcher | undefined {
+    let oldest: Watcher | undefined;
+    for (const watcher of this.#lagging) {
+      if (watcher.outlet.blocked) continue;
+      if (!this.#servesOldest) return watcher;
+      if (oldest === undefined || watcher.next < oldest.next) oldest = watcher;
     }
     return oldest;
   }
 
   /**
    * Collects missed events, up to `feedBytesMax` per watcher and `turnBytesMax` in total. Returns the last revision
-   * that it read.
+   * that it read, and the sub-revision at which that continues, or 0. A slice of a large revision has its own scan.
    */
-  #gather(index: WatcherIndex<Watcher>, missed: ReadonlyMap<Watcher, Missed>, from: number, until: number): number {
+  #gather(index: WatcherIndex<Watcher>, missed: ReadonlyMap<Watcher, Missed>, first: Watcher, until: number) {
     const store = this.#store();
     let bytes = 0;
-    for (let r = from; r <= until; r++) {
+    let count = 0;
+    for (let r = first.next; r <= until; r++) {
+      const changes = store.changesAt(r, first.nextSub, feedChangesMax + 1);
+      const nextSub = changes[feedChangesMax]?.sub ?? 0;
+      if (nextSub > 0 && r > first.next) return { revision: r - 1, nextSub: 0 };
       const full = new Set<Watcher>();
-      for (const change of store.changesAt(r)) {
+      for (const change of changes.slice(0, feedChangesMax)) {
         index.visit(change.name, (watcher) => {
           if (r < watcher.next || !watcher.wants(change)) return;
           const slice = missed.get(watcher)!;
@@ -328,21 +344,22 @@ export class WatchHub {
         missed.get(watcher)!.until = r;
         index.delete(watcher);
       }
-      if (bytes >= turnBytesMax || index.isEmpty) return r;
+      count += changes.length;
+      if (bytes >= turnBytesMax || count >= feedChangesMax || index.isEmpty) return { revision: r, nextSub };
     }
-    return until;
+    return { revision: until, nextSub: 0 };
   }
 
   #advance(watcher: Watcher, events: readonly StoreEvent[], until: number): void {
     const { outlet } = watcher;
-    watcher.next = until + 1;
+    watcher.next = watcher.nextSub > 0 ? until : until + 1;
     this.#lagging.delete(watcher);
-    if (until < this.#seen) this.#lagging.add(watcher);
+    if (watcher.next <= this.#seen) this.#lagging.add(watcher);
     else {
       outlet.lagging.delete(watcher);
       this.#sync(watcher);
     }
-    if (events.length > 0) this.#deliver(watcher, events, until);
+    if (events.length > 0 || (watcher.isPartial && watcher.nextSub === 0)) this.#deliver(watcher, events, until);
     this.#maybeProgress(outlet);
   }
 
