@@ -55,7 +55,7 @@ export class Applier {
 
   /** true while the state machine's buffer is full, or a snapshot is replacing its state */
   get isHeldUp(): boolean {
-    return this.#busy !== undefined;
+    return this.#busy !== undefined && this.#host.stateMachine.applying === undefined;
   }
 
   /** The configuration after all entries up to `index`. */
@@ -132,13 +132,16 @@ export class Applier {
     const batch = entries.filter(({ data }) => data.length > 0);
     const last = entries.at(-1)!.index;
     const pressure = batch.length > 0 ? this.#host.stateMachine.apply(batch) : undefined;
-    this.#lastGiven = batch.at(-1)?.index ?? this.#lastGiven;
-    this.#advance(last);
-    if (!(pressure instanceof Promise)) return;
-    this.#busy = this.#waitFor(pressure);
+    const advance = (): void => {
+      this.#lastGiven = batch.at(-1)?.index ?? this.#lastGiven;
+      this.#advance(last);
+    };
+    const { applying } = this.#host.stateMachine;
+    if (applying === undefined) advance();
+    if (pressure instanceof Promise) this.#busy = this.#waitFor(Promise.all([applying?.then(advance), pressure]));
   }
 
-  async #waitFor(pressure: Promise<void>): Promise<void> {
+  async #waitFor(pressure: Promise<unknown>): Promise<void> {
     try {
       await pressure;
     } catch (error) {

@@ -10,11 +10,16 @@ export interface StateMachine {
   /** the index of the last entry whose effect is on disk. The state machine writes it atomically with its data */
   readonly durableIndex: LogIndex;
   /**
-   * Applies entries that are committed and on this member's disk, in log order. Must be synchronous and deterministic.
+   * Applies entries that are committed and on this member's disk, in log order. Must be deterministic.
    * `data` holds the proposed bytes. New leaders' empty entries are left out, and no batch is empty. For backpressure,
    * `apply` may return a promise: no further entry is applied until that promise settles.
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
+  /**
+   * Set if `apply` has returned a promise and continues its batch in later turns of the event loop. The batch counts as
+   * applied once this resolves.
+   */
+  readonly applying?: Promise<void> | undefined;
   /**
    * A leader calls this before it appends a configuration change; all earlier ones are applied by then. Returning false
    * refuses the change. An admitted change is applied, unless it is lost in a change of leader. The state machine can

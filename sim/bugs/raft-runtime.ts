@@ -217,7 +217,7 @@ export const runtimeBugs: readonly Bug[] = [
       },
       {
         file: 'store/etcd/state-machine/store-state-machine.ts',
-        find: '      if (entry.index <= state.appliedIndex) continue;\n',
+        find: '      if (index <= state.appliedIndex) continue;\n',
         replace: '',
       },
       {

@@ -149,3 +149,20 @@ void t.test('small commits that arrive during a write share the next batch, a se
   t.strictSame(backend.batches, ['k5 index', 'k6 k7 index']);
   await writer.stop();
 });
+
+void t.test('a held change is written only after its commit, and cannot fill the buffer by itself', async (t) => {
+  const backend = new Gated();
+  const clock = new TestClock();
+  const { writer } = make(backend, { bufferBytesMax: 1000, clock });
+  writer.stage({ key: b('a'), value: b('1') });
+  void writer.commit(5);
+  writer.holdUntilCommit();
+  writer.stage({ key: b('b'), value: new Uint8Array(5000) });
+  const flushed = writer.flush();
+  clock.advance(2000);
+  await setImmediate();
+  t.strictSame(backend.batches, []);
+  t.equal(writer.commit(6), undefined);
+  await flushed;
+  t.strictSame([backend.batches, writer.bufferedBytes], [['a b index'], 0]);
+});

@@ -64,6 +64,9 @@ export class WriteBehind {
   /** makes `#gather` stop waiting for more changes, so that the batch is written now */
   #hurry: (() => void) | undefined;
   #syncing: Promise<void> | undefined;
+  /** see `holdUntilCommit` */
+  #held: Promise<void> | undefined;
+  #endHold = (): void => {};
   #failed: Error | undefined;
   #spaceWaiters: (() => void)[] = [];
 
@@ -100,10 +103,23 @@ export class WriteBehind {
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
+  /** Delays writes until the next `commit`. Until then the state matches no index, so `closing` cannot describe it. */
+  holdUntilCommit(): void {
+    this.#held = new Promise((resolve) => {
+      this.#endHold = () => {
+        this.#held = undefined;
+        resolve();
+      };
+    });
+  }
+
   /** Queues the staged changes under log index `index`. If the buffer is full, returns a promise to await. */
   commit(index: number): void | Promise<void> {
     this.#committed = index;
     const staged = this.#staged;
+    // if one large deletion filled the buffer, no entry could be applied until all of it is written
+    if (this.#held) staged.bytes = Math.min(staged.bytes, this.#bufferBytesMax / 2);
+    this.#endHold();
     staged.index = index;
     staged.commit = ++this.#commits;
     this.#queuedBytes += staged.bytes;
@@ -129,6 +145,7 @@ export class WriteBehind {
 
   /** Resolves when all commits are written to the backend. Does not wait for fsync. */
   async flush(): Promise<void> {
+    if (this.#held) await this.#held;
     const until = this.#commits;
     while (this.#commitsWritten < until && this.#failed === undefined) {
       this.#startWriting();
@@ -152,6 +169,7 @@ export class WriteBehind {
   /** Discards everything unwritten, because a change failed half-way and the state matches no index. */
   abandon(error: Error): void {
     this.#failed ??= error;
+    this.#endHold();
     this.#releaseWaiters();
   }
 
@@ -192,6 +210,10 @@ export class WriteBehind {
     // small commits that arrive during a write wait for the next batch
     const until = this.#commits;
     while ((this.#commitsWritten < until || this.#queuedBytes >= gatherBytes) && this.#failed === undefined) {
+      if (this.#held) {
+        await this.#held;
+        continue;
+      }
       const group = this.#queue.shift()!;
       if (!group.closed) this.#close(group);
       const startMs = this.#clock.monotonicMs();

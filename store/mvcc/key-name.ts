@@ -8,6 +8,8 @@ export type KeyName = string;
 
 export const keyName = (key: Uint8Array): KeyName => latin1Of(key);
 
+export const compareNames = (a: KeyName, b: KeyName): number => (a < b ? -1 : Number(a > b));
+
 export const keyBytes = (name: KeyName): Uint8Array => {
   const bytes = new Uint8Array(name.length);
   for (let i = 0; i < name.length; i++) bytes[i] = name.charCodeAt(i);

@@ -64,6 +64,7 @@ export class MvccStore {
   #loadedUnswept = false;
   #sizeBytes = 0;
   #hashSum = 0;
+  #pending: WriteTxn | undefined;
   readonly #base: TxnBase;
 
   constructor(sink: StoreSink, segments?: SegmentLimits) {
@@ -81,6 +82,9 @@ export class MvccStore {
       },
       get compactRevision() {
         return store.#compactRevision;
+      },
+      get writePending() {
+        return store.writePending;
       },
       hasLease: (id) => this.#leases.has(id),
       add: (name, id, record) => {
@@ -122,12 +126,22 @@ export class MvccStore {
     return this.#write((txn) => txn.put(p));
   }
 
-  deleteRange(d: DeleteRangeRequest): DeleteRangeResult {
-    return this.#write((txn) => txn.deleteRange(d));
+  deleteRange(d: DeleteRangeRequest, stepKeys?: number): DeleteRangeResult {
+    return this.#write((txn) => txn.deleteRange(d), stepKeys);
   }
 
-  txn(t: TxnRequest): TxnResult {
-    return this.#write((txn) => txn.txn(t));
+  txn(t: TxnRequest, stepKeys?: number): TxnResult {
+    return this.#write((txn) => txn.txn(t), stepKeys);
+  }
+
+  /** True while a write with `stepKeys` has keys left to delete. Reads do not see it yet, and writes must wait. */
+  get writePending(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  writeStep(): void {
+    this.#pending!.step();
+    this.#maybeCommit(this.#pending!);
   }
 
   /** Runs a read-only transaction, which any member can do without a Raft log entry. */
@@ -219,18 +233,13 @@ export class MvccStore {
     return lease;
   }
 
-  /** Deletes the lease's keys in one revision. */
-  leaseRevoke(id: bigint): void {
+  /** Deletes the lease's keys in one revision. Returns the store's revision after that. */
+  leaseRevoke(id: bigint, stepKeys?: number): number {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new MvccError('lease-not-found');
-    this.#write((txn) => {
-      for (const name of [...lease.keys].sort()) {
-        const key = this.#index.find(name);
-        if (key !== noKey && this.#index.isLive(key)) txn.delete(name);
-      }
-    });
     this.#leases.delete(id);
     this.#sink.dropLease(id);
+    return this.#write((txn) => txn.deleteKeys([...lease.keys]), stepKeys);
   }
 
   /** Increments the lease's renewal count. The caller tracks when the lease expires. */
@@ -262,17 +271,16 @@ export class MvccStore {
     while (this.#sweepPending) this.compactStep(10_000);
     const at = revision > 0 ? revision : this.#revision;
     let sum = this.#hashSum;
-    if (at < this.#revision) {
-      this.#log.visitFrom(at + 1, (position) => {
-        sum = (sum - this.#log.hash(position)) >>> 0;
-        return true;
-      });
-    }
+    this.#log.visitFrom(at + 1, (position) => {
+      sum = (sum - this.#log.hash(position)) >>> 0;
+      return true;
+    });
     return { hash: sum >>> 0, revision: at, compactRevision: this.#compactRevision };
   }
 
-  #write<T>(action: (txn: WriteTxn) => T): T {
-    const txn = new WriteTxn(this.#base);
+  #write<T>(action: (txn: WriteTxn) => T, stepKeys?: number): T {
+    assert(!this.writePending, 'one write ends before the next begins');
+    const txn = new WriteTxn(this.#base, stepKeys);
     let result: T;
     try {
       result = action(txn);
@@ -280,11 +288,13 @@ export class MvccStore {
       if (txn.changes === 0) throw error;
       throw new AssertionError(`a write failed halfway: ${messageOf(error)}`, { cause: error });
     }
-    if (txn.changes > 0) {
-      this.#revision++;
-      this.#history.append(this.#revision);
-    }
+    this.#maybeCommit(txn);
     return result;
+  }
+
+  #maybeCommit(txn: WriteTxn): void {
+    this.#pending = txn.isPending ? txn : undefined;
+    if (!txn.isPending && txn.changes > 0) this.#history.append(++this.#revision);
   }
 
   /** Starts loading an empty store. The caller must next call `loadRecord` for each record in order, then `endLoad`. */

@@ -1,5 +1,5 @@
 import type { RecordSegment } from './record-segment.ts';
-import type { KeyValue, KeyValues } from './types.ts';
+import type { KeyValue, KeyValues, SortField } from './types.ts';
 
 const noBytes = new Uint8Array(0);
 
@@ -8,12 +8,12 @@ const noBytes = new Uint8Array(0);
  * would take most of the time. It holds on to its segments, so later writes and compactions do not change it.
  */
 export class RecordList implements KeyValues {
-  readonly #segments: readonly RecordSegment[];
-  readonly #slots: readonly number[];
+  readonly #segments: RecordSegment[];
+  readonly #slots: number[];
   readonly #keysOnly: boolean;
 
   /** Record `i` is in `slots[i]` of `segments[i]`. */
-  constructor(segments: readonly RecordSegment[], slots: readonly number[], keysOnly: boolean) {
+  constructor(segments: RecordSegment[], slots: number[], keysOnly: boolean) {
     this.#segments = segments;
     this.#slots = slots;
     this.#keysOnly = keysOnly;
@@ -30,6 +30,25 @@ export class RecordList implements KeyValues {
       bytes += this.#keysOnly ? segment.keyLength(slot) : segment.contentBytes(slot);
     }
     return bytes;
+  }
+
+  append(more: RecordList): void {
+    for (const segment of more.#segments) this.#segments.push(segment);
+    for (const slot of more.#slots) this.#slots.push(slot);
+  }
+
+  slice(from: number, to: number): RecordList {
+    return new RecordList(this.#segments.slice(from, to), this.#slots.slice(from, to), this.#keysOnly);
+  }
+
+  pick(indexes: readonly number[]): RecordList {
+    const segments = indexes.map((index) => this.#segments[index]!);
+    const slots = indexes.map((index) => this.#slots[index]!);
+    return new RecordList(segments, slots, this.#keysOnly);
+  }
+
+  field(index: number, name: SortField): number | Uint8Array {
+    return this.#segments[index]![name](this.#slots[index]!);
   }
 
   read(index: number): KeyValue {

@@ -32,7 +32,12 @@ export type RecordNumbers = Omit<NewRecord, 'key' | 'value'>;
 export interface KeyValues extends LazyList<KeyValue>, Iterable<KeyValue> {
   /** the size of all keys and values */
   readonly contentBytes: number;
+  slice(from: number, to: number): KeyValues;
+  pick(indexes: readonly number[]): KeyValues;
+  /** returns the stored field, even if the list omits values */
+  field(index: number, name: SortField): number | Uint8Array;
 }
+export type SortField = 'version' | 'createRevision' | 'modRevision' | 'value';
 
 export interface StoreEvent {
   /** 0 is a put; 1 is a delete, whose `kv` has only key and modRevision */
@@ -66,6 +71,8 @@ export interface RangeRequest {
   readonly maxCreateRevision?: number;
   /** true if the caller does not need `count`, so the store can stop after `limit` + 1 keys */
   readonly uncounted?: boolean;
+  /** true if the caller runs `sortAndLimit` on the result */
+  readonly unsorted?: boolean;
 }
 /** the part of etcd's response header that the store knows */
 export interface RevisionHeader {

@@ -1,8 +1,10 @@
 import { compareHolds } from './compare.ts';
-import { keyName, keyRange, type KeyName } from './key-name.ts';
+import { compareNames, keyName, keyRange, type KeyName, type KeyRange } from './key-name.ts';
 import { noKey, type KeyId } from './key-table.ts';
-import { collect, readRange, type Readable } from './range.ts';
+import { collect, readRange, type Readable, type ReadPoint } from './range.ts';
+import type { RecordList } from './record-list.ts';
 import { noPosition } from './record-log.ts';
+import { finish, sortInSteps, type Steps } from './steps.ts';
 import { MvccError } from './types.ts';
 import type {
   Compare,
@@ -26,6 +28,8 @@ const noBytes = new Uint8Array(0);
 export interface TxnBase extends Readable {
   readonly revision: number;
   readonly compactRevision: number;
+  /** true while the records of an unfinished transaction follow `revision` */
+  readonly writePending: boolean;
   hasLease(id: bigint): boolean;
   /** Stores a copy of the record, and moves the key to its new lease. `id` is the key's index id. */
   add(name: KeyName, id: KeyId, record: NewRecord): void;
@@ -34,13 +38,27 @@ export interface TxnBase extends Readable {
 /**
  * One transaction. All its changes have the same revision (base revision + 1) and different sub-revisions. Reads in
  * the transaction see its earlier changes.
+ *
+ * If the last operation deletes more than `stepKeys` keys, the caller must call `step` until `isPending` is false. Only
+ * then is the operation's result complete.
  */
 export class WriteTxn {
   readonly #base: TxnBase;
+  readonly #stepKeys: number;
   #changes = 0;
+  #rest: Steps | undefined;
 
-  constructor(base: TxnBase) {
+  constructor(base: TxnBase, stepKeys = Infinity) {
     this.#base = base;
+    this.#stepKeys = stepKeys;
+  }
+
+  get isPending(): boolean {
+    return this.#rest !== undefined;
+  }
+
+  step(): void {
+    if (this.#rest?.next().done) this.#rest = undefined;
   }
 
   /** the number of records added so far */
@@ -50,14 +68,18 @@ export class WriteTxn {
 
   /** the revision for responses: the base revision until the first change, then the next one */
   get revision(): number {
-    return this.#base.revision + (this.#changes > 0 ? 1 : 0);
+    return this.#base.revision + (this.#changes > 0 || this.isPending ? 1 : 0);
+  }
+
+  #at(revision = this.revision): ReadPoint {
+    return { revision, current: revision >= this.revision && !this.#base.writePending };
   }
 
   range(r: RangeRequest): RangeResult {
     const wanted = r.revision ?? 0;
     checkRevision(this.#base, wanted);
     const revision = wanted > 0 ? wanted : this.revision;
-    return readRange(this.#base, r, { revision, current: revision >= this.revision }, this.revision);
+    return readRange(this.#base, r, this.#at(revision), this.revision);
   }
 
   put(p: PutRequest): PutResult {
@@ -81,17 +103,50 @@ export class WriteTxn {
 
   deleteRange(d: DeleteRangeRequest): DeleteRangeResult {
     const { index, log } = this.#base;
-    const at = { revision: this.revision, current: true };
-    const { positions } = collect(index, keyRange(d.key, d.rangeEnd), at, Infinity);
-    const prevKvs = log.list(d.prevKv ? positions : []);
-    for (const position of positions) this.delete(log.name(position));
-    return { header: { revision: this.revision }, deleted: positions.length, prevKvs };
+    const bounds = keyRange(d.key, d.rangeEnd);
+    const deleted = collect(index, bounds, this.#at(), 0).count;
+    const prevKvs = log.list([]);
+    if (deleted > 0) this.#begin(this.#deleteRange(bounds, d.prevKv ? prevKvs : undefined));
+    return { header: { revision: this.revision }, deleted, prevKvs };
   }
 
-  /** requires that the key exists */
-  delete(name: KeyName): void {
+  /** Deletes existing keys in ascending order, and returns the revision for the response. */
+  deleteKeys(names: readonly KeyName[]): number {
+    this.#begin(this.#deleteKeys(names));
+    return this.revision;
+  }
+
+  #begin(steps: Steps): void {
+    this.#rest = steps;
+    if (this.#stepKeys === Infinity) finish(steps);
+    this.step();
+  }
+
+  *#deleteRange({ start, end, single }: KeyRange, prevKvs: RecordList | undefined): Steps {
+    const { index, log } = this.#base;
+    const at = { revision: this.revision, current: true };
+    for (let last = start; ; yield) {
+      const { positions } = collect(index, { start: last, end, single }, at, this.#stepKeys, false);
+      prevKvs?.append(log.list(positions));
+      for (const position of positions) {
+        last = log.name(position);
+        this.#delete(last);
+      }
+      if (positions.length < this.#stepKeys) return;
+    }
+  }
+
+  *#deleteKeys(names: readonly KeyName[]): Steps {
+    for (const name of yield* sortInSteps(names, compareNames)) {
+      this.#delete(name);
+      if (this.#changes % this.#stepKeys === 0) yield;
+    }
+  }
+
+  #delete(name: KeyName): void {
     const { index, log } = this.#base;
     const id = index.find(name);
+    if (id === noKey || !index.isLive(id)) return;
     const key = log.key(index.newest(id));
     const modRevision = this.#base.revision + 1;
     const sub = this.#changes++;
@@ -114,9 +169,8 @@ export class WriteTxn {
   }
 
   #compared(c: Compare): KeyValues {
-    const at = { revision: this.revision, current: true };
     const { index, log } = this.#base;
-    return log.list(collect(index, keyRange(c.key, c.rangeEnd), at, Infinity).positions);
+    return log.list(collect(index, keyRange(c.key, c.rangeEnd), this.#at(), Infinity).positions);
   }
 
   #check({ ops, nested }: TxnPlan): void {
@@ -129,6 +183,7 @@ export class WriteTxn {
 
   #execute({ ops, nested }: TxnPlan): ResponseOp[] {
     return ops.map((op, i): ResponseOp => {
+      while (this.isPending) this.step();
       if (op.requestRange) return { responseRange: this.range(op.requestRange) };
       if (op.requestPut) return { responsePut: this.put(op.requestPut) };
       if (op.requestDeleteRange) return { responseDeleteRange: this.deleteRange(op.requestDeleteRange) };

@@ -27,6 +27,7 @@ function make() {
       await Promise.resolve();
       if (!fixture.confirmed) throw new Error('no quorum');
     },
+    isBusy: () => false,
     revoke: (id, { term, renewals }) => {
       fixture.revoked.push(`${id} term ${term} renewals ${renewals}`);
       return fixture.outcome;

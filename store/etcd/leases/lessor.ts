@@ -13,6 +13,8 @@ export interface LessorOptions {
    * before the call
    */
   readonly confirm: () => Promise<void>;
+  /** true while a large deletion keeps this member from answering keep-alives; that time does not count */
+  readonly isBusy: () => boolean;
   readonly revoke: (id: bigint, expiry: { term: number; renewals: number }) => Promise<unknown>;
 }
 
@@ -46,7 +48,9 @@ export class Lessor {
 
   constructor(options: LessorOptions) {
     this.#options = options;
-    const stopCheck = options.clock.every(checkEveryMs, () => void this.check());
+    const stopCheck = options.clock.every(checkEveryMs, () =>
+      options.isBusy() ? this.#postpone() : void this.check(),
+    );
     const forgetClock = options.clock.onAdvance?.((byMs) => this.#advance(byMs));
     this.#stopCheck = () => {
       stopCheck();
@@ -126,6 +130,10 @@ export class Lessor {
       const ttl = this.#options.leases().get(id)?.ttl ?? 0;
       if (ttl > heartbeatSecondsMax) this.#expiresAtMs.set(id, atMs - byMs);
     }
+  }
+
+  #postpone(): void {
+    for (const [id, atMs] of this.#expiresAtMs) this.#expiresAtMs.set(id, atMs + checkEveryMs);
   }
 
   #restart({ id, ttl }: Lease): void {

@@ -254,11 +254,9 @@ class Member implements EtcdMember {
       clock: this.#clock,
       log: this.#options.log,
       leases: () => this.#stateMachine.state.mvcc.leases,
-      leadingTerm: () => {
-        const standing = this.#node?.standing;
-        return standing?.role === 'leader' ? standing.term : undefined;
-      },
+      leadingTerm: () => (this.#node?.standing.role === 'leader' ? this.#node.standing.term : undefined),
       confirm: () => this.#started.barrier.wait(),
+      isBusy: () => this.#stateMachine.applying !== undefined,
       revoke: (id, expiry) => this.#proposer.submit({ leaseRevoke: { id, expiry } }),
     });
   }

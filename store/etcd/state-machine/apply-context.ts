@@ -23,6 +23,8 @@ export interface ApplyObserver {
 }
 
 export interface ApplyContext {
+  /** a command that deletes more keys than this may leave the rest to `MvccStore.writeStep` */
+  readonly stepKeys?: number;
   readonly state: StoreState;
   readonly observer: ApplyObserver;
   /** the term of the log entry */

@@ -27,14 +27,13 @@ const putsSomething = (t: TxnRequest): boolean =>
     (op) => op.requestPut !== undefined || (op.requestTxn !== undefined && putsSomething(op.requestTxn)),
   );
 
-function revoke({ state, observer, term }: ApplyContext, { id, expiry }: LeaseRevoke): object {
+function revoke({ state, observer, term, stepKeys }: ApplyContext, { id, expiry }: LeaseRevoke): object {
   const lease = state.mvcc.leases.get(id);
   const stale = expiry !== undefined && (expiry.term !== term || lease?.renewals !== expiry.renewals);
-  if (!stale) {
-    state.mvcc.leaseRevoke(id);
-    observer.leaseEnded(id);
-  }
-  return { header: { revision: state.mvcc.revision } };
+  if (stale) return { header: { revision: state.mvcc.revision } };
+  const revision = state.mvcc.leaseRevoke(id, stepKeys);
+  observer.leaseEnded(id);
+  return { header: { revision } };
 }
 
 function changeAlarm({ state, observer }: ApplyContext, { action, alarm, memberID }: AlarmRequest): object {
@@ -65,10 +64,10 @@ const appliers: Appliers = {
     if (outOfSpace(state)) throw etcdError('no-space');
     return state.mvcc.put(command);
   },
-  deleteRange: ({ state }, command) => state.mvcc.deleteRange(command),
-  txn: ({ state, observer }, command) => {
+  deleteRange: ({ state, stepKeys }, command) => state.mvcc.deleteRange(command, stepKeys),
+  txn: ({ state, observer, stepKeys }, command) => {
     if (outOfSpace(state) && putsSomething(command)) throw etcdError('no-space');
-    const result = state.mvcc.txn(command);
+    const result = state.mvcc.txn(command, stepKeys);
     observer.ranTxn(result);
     return result;
   },

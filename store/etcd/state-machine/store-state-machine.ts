@@ -1,17 +1,19 @@
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
+import { nextTurn } from '../../../base/time/slices.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ConfChange, SnapshotMeta } from '../../../raft/core/types.ts';
 import type { AppliedEntry, StateMachine } from '../../../raft/runtime/types.ts';
 import type { Backend, BackendEntry, BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { decodeImage, encodeImage } from '../../backend/image.ts';
 import { WriteBehind } from '../../backend/write-behind.ts';
+import type { Steps } from '../../mvcc/steps.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
 import { alarmKind } from './alarms.ts';
 import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply-context.ts';
-import type { StateMachineListener } from './state-machine-listener.ts';
+import type { Outcome, StateMachineListener } from './state-machine-listener.ts';
 import { authRecord } from './auth-records.ts';
 import { entryCodec } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
@@ -45,6 +47,8 @@ export interface StateMachineOptions extends Pick<EtcdMemberOptions, 'maxLearner
 
 /** the number of changes that a compaction cleans up in one step */
 const compactStepChanges = 2000;
+/** the number of keys that `apply` deletes in one step */
+const stepKeys = 2000;
 
 /** The store as Raft's state machine. It changes memory first and then writes to the backend. */
 export class StoreStateMachine implements StateMachine {
@@ -60,6 +64,7 @@ export class StoreStateMachine implements StateMachine {
   readonly #slowApplyMs: number;
   #state: StoreState;
   readonly #sessionsChanged = new Set<string>();
+  #applying: Promise<void> | undefined;
   #compacting = false;
   /** true while a snapshot replaces the backend; meanwhile, changes of the old state must not be written */
   #restoring = false;
@@ -160,18 +165,32 @@ export class StoreStateMachine implements StateMachine {
     return this.#writer.bufferedBytes;
   }
 
+  get applying(): Promise<void> | undefined {
+    return this.#applying;
+  }
+
   apply(entries: readonly AppliedEntry[]): void | Promise<void> {
-    const { state } = this;
     const startMs = this.#slowApplyMs > 0 ? this.#clock.monotonicMs() : 0;
-    this.#abandonOnError(() => {
-      for (const entry of entries) {
-        // the log replays entries from the durable index on, so skip those that are already in memory (etcd 14685)
-        if (entry.index <= state.appliedIndex) continue;
-        this.#applyEntry(entry);
-        state.appliedIndex = entry.index;
-      }
-    });
-    const full = this.#writer.commit(state.appliedIndex);
+    const steps = this.#applyEntries(entries);
+    if (this.#step(steps)) return this.#endBatch(entries, startMs);
+    this.#writer.holdUntilCommit();
+    let full: void | Promise<void>;
+    this.#applying = (async () => {
+      do await nextTurn(this.#clock);
+      while (!this.#step(steps));
+      this.#applying = undefined;
+      full = this.#endBatch(entries, startMs);
+    })();
+    return this.#applying.then(() => full);
+  }
+
+  /** Returns true after the last step. */
+  #step(steps: Steps): boolean {
+    return this.#abandonOnError(() => steps.next().done === true);
+  }
+
+  #endBatch(entries: readonly AppliedEntry[], startMs: number): void | Promise<void> {
+    const full = this.#writer.commit(this.#state.appliedIndex);
     this.#listener.batchDone();
     this.#scheduleCompaction();
     if (this.#slowApplyMs > 0) this.#maybeWarn(entries, this.#clock.monotonicMs() - startMs);
@@ -179,9 +198,9 @@ export class StoreStateMachine implements StateMachine {
   }
 
   /** Stops all backend writes if `change` throws, because a half-changed state matches no log index. */
-  #abandonOnError(change: () => void): void {
+  #abandonOnError<T>(change: () => T): T {
     try {
-      change();
+      return change();
     } catch (error) {
       this.#writer.abandon(error instanceof Error ? error : new Error(String(error)));
       throw error;
@@ -297,18 +316,30 @@ export class StoreStateMachine implements StateMachine {
     await this.#writer.stop();
   }
 
-  #applyEntry({ index, term, data }: AppliedEntry): void {
-    if (data.length === 0) return;
-    const entry = entryCodec.decode(data);
-    const name = idToHex(entry.session);
-    const { state } = this;
-    if (!this.#admit(name, entry.sequence, index)) {
-      this.#listener.repeated(entry.session, entry);
-      return;
+  /** Yields after about `stepKeys` deleted keys, so that the member still reacts to its peers. */
+  *#applyEntries(entries: readonly AppliedEntry[]): Steps {
+    const { state, operations } = this;
+    let deletesMax = operations.delete + stepKeys;
+    for (const { index, term, data } of entries) {
+      // the log replays entries from the durable index on, so skip those that are already in memory (etcd 14685)
+      if (index <= state.appliedIndex) continue;
+      const entry = data.length === 0 ? undefined : entryCodec.decode(data);
+      if (entry !== undefined && this.#admit(idToHex(entry.session), entry.sequence, index)) {
+        const context = { state, observer: this.#observer, term, index, stepKeys };
+        const outcomes: Outcome[] = [];
+        for (const bytes of entry.commands) {
+          outcomes.push(applyCommand(context, bytes));
+          while (state.mvcc.writePending || operations.delete >= deletesMax) {
+            this.#listener.batchDone();
+            yield;
+            deletesMax = operations.delete + stepKeys;
+            if (state.mvcc.writePending) state.mvcc.writeStep();
+          }
+        }
+        this.#listener.applied(entry.session, entry, outcomes);
+      } else if (entry !== undefined) this.#listener.repeated(entry.session, entry);
+      state.appliedIndex = index;
     }
-    const context = { state, observer: this.#observer, term, index };
-    const outcomes = entry.commands.map((bytes) => applyCommand(context, bytes));
-    this.#listener.applied(entry.session, entry, outcomes);
   }
 
   #stage(key: Uint8Array, value: Uint8Array | undefined): void {
@@ -347,7 +378,7 @@ export class StoreStateMachine implements StateMachine {
     this.#compacting = true;
     this.#clock.soon(() => {
       this.#compacting = false;
-      if (this.#stopped || this.#restoring) return;
+      if (this.#stopped || this.#restoring || this.#applying) return;
       this.#state.mvcc.compactStep(compactStepChanges);
       const full = this.#writer.commit(this.#state.appliedIndex);
       if (full) void full.then(() => this.#scheduleCompaction());
