@@ -1,9 +1,12 @@
 /** A member works on many keys in steps, but clients and the disk see each request as one operation. */
 import t from 'tap';
+import { countCalls } from '../../base/testing/effort.ts';
 import type { StoreStateMachine } from '../../store/etcd/state-machine/store-state-machine.ts';
 import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
+import { RecordSegment } from '../../store/mvcc/record-segment.ts';
 import type {
   DeleteRangeResponse,
+  LeaseTimeToLiveResponse,
   RangeResponse,
   WatchResponse,
 } from '../../wire/proto/etcd-types.ts';
@@ -166,5 +169,40 @@ void t.test('a watcher that accepts fragments gets a large deletion as one serie
       ({ watchId, events, fragment }) => `${watchId}: ${events.length}${fragment ? '…' : ''}`,
     );
     t.strictSame(shown, ['0: 5000…', '0: 4000', '1: 1']);
+  }),
+);
+
+void t.test('a long response is sorted and encoded in steps, with the same result as in one step', (t) =>
+  inMacroTask(() => {
+    const { sim, leader, client, call, machines } = start(1);
+    /** Also checks that no event calls `reader` for more than half of the records. */
+    const inSteps = (request: object, reader: 'message' | 'value'): RangeResponse => {
+      const answers: RangeResponse[] = [];
+      let longest = 0;
+      void client.call<RangeResponse>(leader.place, 'KV/Range', request).then((response) => answers.push(response));
+      while (answers.length === 0 && sim.nowMs < 60_000) {
+        const calls = countCalls(RecordSegment.prototype, reader, () => sim.step());
+        longest = Math.max(longest, calls);
+      }
+      t.ok(longest <= keys / 2, `${longest} calls of ${reader}`);
+      return answers[0]!;
+    };
+    const names = (kvs: Iterable<{ key: Uint8Array }>): string => Array.from(kvs, ({ key }) => Buffer.from(key)).join();
+    const { kvs } = call<RangeResponse>('KV/Range', all);
+    const byValue = kvs.toSorted((a, b) => Buffer.compare(b.value, a.value));
+    const descending = { ...all, sortOrder: 2, sortTarget: 4 };
+    t.equal(names(inSteps(descending, 'value').kvs), names(byValue));
+    for (const more of [{}, { sortTarget: 0 }, { limit: 5 }, { limit: 5000, sortOrder: 0 }, { minModRevision: 2 }]) {
+      const request = { ...descending, ...more };
+      const got = inSteps(request, 'message');
+      const wanted = machines[leader.place]!.state.mvcc.range(request);
+      t.strictSame(
+        [names(got.kvs), got.more, got.count, got.header?.revision],
+        [names(wanted.kvs), wanted.more, keys, 2],
+      );
+    }
+    const lease = call<LeaseTimeToLiveResponse>('Lease/LeaseTimeToLive', { ID: 1n, keys: true });
+    t.strictSame([lease.grantedTTL, lease.keys.map((key) => Buffer.from(key)).join()], [1000, names(kvs)]);
+    t.equal(names(call<DeleteRangeResponse>('KV/DeleteRange', { ...all, prevKv: true }).prevKvs), names(kvs));
   }),
 );

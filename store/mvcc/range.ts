@@ -2,19 +2,21 @@ import type { KeyIndex } from './key-index.ts';
 import { keyRange } from './key-name.ts';
 import { noKey, type KeyId } from './key-table.ts';
 import { noPosition, type Position, type RecordLog } from './record-log.ts';
-import type { RangeRequest, RangeResult } from './types.ts';
+import { finish, itemsPerStep, sortInSteps, type Steps } from './steps.ts';
+import type { KeyValues, RangeRequest, RangeResult, SortField } from './types.ts';
 
 export const sortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 export const sortOrder = { none: 0, ascend: 1, descend: 2 } as const;
 
-type SortField = (log: RecordLog, position: Position) => number | Uint8Array;
 /** Keys need no entry, because the index is already ordered by key. */
 const sortFields: Readonly<Record<number, SortField>> = {
-  [sortTarget.version]: (log, position) => log.version(position),
-  [sortTarget.create]: (log, position) => log.createRevision(position),
-  [sortTarget.mod]: (log, position) => log.modRevision(position),
-  [sortTarget.value]: (log, position) => log.read(position).value,
+  [sortTarget.version]: 'version',
+  [sortTarget.create]: 'createRevision',
+  [sortTarget.mod]: 'modRevision',
+  [sortTarget.value]: 'value',
 };
+
+const limitOf = (r: RangeRequest): number => (r.limit !== undefined && r.limit > 0 ? r.limit : Infinity);
 
 const hasFilters = (r: RangeRequest): boolean =>
   (r.minModRevision ?? 0) !== 0 ||
@@ -25,13 +27,20 @@ const hasFilters = (r: RangeRequest): boolean =>
 const compareFields = (a: number | Uint8Array, b: typeof a): number =>
   typeof a === 'number' ? a - (b as number) : Buffer.compare(a, b as Uint8Array);
 
-/** Sorts positions that are in key order. Records with equal fields stay in that order. */
-function sorted(log: RecordLog, positions: Position[], field: SortField | undefined, descend: boolean): Position[] {
-  if (field === undefined) return descend ? positions.reverse() : positions;
-  const sign = descend ? -1 : 1;
-  const fields = positions.map((position) => field(log, position));
-  const order = positions.map((_, i) => i).sort((a, b) => sign * compareFields(fields[a]!, fields[b]!));
-  return order.map((i) => positions[i]!);
+/** Sorts a list that is in key order, and applies the limit. Records with equal fields stay in key order. */
+export function* sortAndLimit(kvs: KeyValues, r: RangeRequest): Steps<KeyValues> {
+  const field = sortFields[r.sortTarget ?? sortTarget.key];
+  const sign = r.sortOrder === sortOrder.descend ? -1 : 1;
+  const order: number[] = [];
+  const fields: (number | Uint8Array)[] = [];
+  for (let i = 0; i < kvs.length; i++) {
+    order.push(i);
+    if (field !== undefined) fields.push(kvs.field(i, field));
+    if (order.length % itemsPerStep === 0) yield;
+  }
+  if (field === undefined) return kvs.pick((sign < 0 ? order.reverse() : order).slice(0, limitOf(r)));
+  const sorted = yield* sortInSteps(order, (a, b) => sign * compareFields(fields[a]!, fields[b]!));
+  return kvs.pick(sorted.slice(0, limitOf(r)));
 }
 
 /** How many keys to read before sorting. As in etcd: all if there is a filter or sort order, otherwise `limit + 1`. */
@@ -99,7 +108,7 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const bounds = keyRange(r.key, r.rangeEnd);
   const header = { revision: headRevision };
   if (r.countOnly) return { header, kvs: log.list([]), more: false, count: collect(index, bounds, at, 0).count };
-  const limit = r.limit !== undefined && r.limit > 0 ? r.limit : Infinity;
+  const limit = limitOf(r);
   const field = sortFields[r.sortTarget ?? sortTarget.key];
   const filtered = hasFilters(r);
   const descend = r.sortOrder === sortOrder.descend;
@@ -109,6 +118,6 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const { positions, count } = collect(index, bounds, at, wanted, !oneMore);
   const matches = filtered ? positions.filter((position) => passes(r, log, position)) : positions;
   const more = simple && !oneMore ? count > matches.length : matches.length > limit;
-  const chosen = sorted(log, matches, field, descend).slice(0, limit);
-  return { header, kvs: log.list(chosen, r.keysOnly), more, count };
+  const kvs = log.list(simple ? matches.slice(0, limit) : matches, r.keysOnly);
+  return { header, kvs: simple || r.unsorted ? kvs : finish(sortAndLimit(kvs, r)), more, count };
 }

@@ -1,9 +1,11 @@
 import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { sortOrder, sortTarget } from '../../mvcc/range.ts';
+import { sortAndLimit, sortOrder, sortTarget } from '../../mvcc/range.ts';
+import type { Steps } from '../../mvcc/steps.ts';
 import { type RangeResult, MvccError } from '../../mvcc/types.ts';
 import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
+import { inTurns, withList } from './in-turns.ts';
 import { chunksOf } from './range-stream.ts';
 import { type MemberContext, headerOf, withHeader } from '../driver/member-context.ts';
 
@@ -15,11 +17,19 @@ const firstSliceKeys = 250;
 /** the approximate size of a slice; we read and encode it in a few milliseconds */
 const sliceBytes = 2 * 1024 * 1024;
 
-/** True if the response can be built in slices: in ascending key order and without a small limit. */
+const isLong = (r: RangeRequest): boolean => r.limit <= 0 || r.limit > firstSliceKeys;
+
+/** True if the response is a run of keys in ascending order, which can be read in slices. */
 function isSliceable(r: RangeRequest): boolean {
-  if (r.rangeEnd.length === 0 || r.countOnly || (r.limit > 0 && r.limit <= firstSliceKeys)) return false;
   if (r.sortOrder === sortOrder.descend || r.sortTarget !== sortTarget.key) return false;
   return !(r.minModRevision || r.maxModRevision || r.minCreateRevision || r.maxCreateRevision);
+}
+
+/** Chooses the records in one step, and then sorts and encodes them. */
+function* sorted(context: MemberContext, request: RangeRequest): Steps<object> {
+  const { header, kvs, more, count } = context.stateMachine.state.mvcc.range({ ...request, unsorted: true });
+  const rest = { header: headerOf(context, header.revision), more, count };
+  return yield* withList(codec, rest, yield* sortAndLimit(kvs, request), (slice) => ({ kvs: slice }));
 }
 
 /**
@@ -28,7 +38,9 @@ function isSliceable(r: RangeRequest): boolean {
  */
 export function answerRange(context: MemberContext, request: RangeRequest): object | Promise<object> {
   const { mvcc } = context.stateMachine.state;
-  if (!isSliceable(request)) return withHeader(context, mvcc.range(request));
+  if (request.rangeEnd.length === 0 || request.countOnly) return withHeader(context, mvcc.range(request));
+  if (!isSliceable(request)) return inTurns(context, sorted(context, request));
+  if (!isLong(request)) return withHeader(context, mvcc.range(request));
   const revision = request.revision > 0 ? request.revision : mvcc.revision;
   const slices = chunksOf(context, request, revision, { firstKeys: firstSliceKeys, wantedBytes: sliceBytes });
   const { result, isLast } = slices.next().value!;
@@ -58,8 +70,8 @@ async function inSlices(
     return new EncodedMessage(parts.flat());
   } catch (error) {
     // between two slices, the revision was compacted or a snapshot was restored. If the request names no revision, read
-    // the whole range again in one step
+    // the whole range again
     if (!(error instanceof MvccError) || request.revision > 0) throw error;
-    return withHeader(context, context.stateMachine.state.mvcc.range(request));
+    return inTurns(context, sorted(context, request));
   }
 }

@@ -9,16 +9,22 @@ import type {
   TxnRequest,
 } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
+import type { DeleteRangeResult } from '../../mvcc/types.ts';
 import { isReadOnly } from '../../mvcc/write-txn.ts';
 import type { Caller } from '../auth/authorizer.ts';
+import { etcd } from '../state-machine/command.ts';
+import { orEncoded } from './encoded-message.ts';
+import { inTurns, withList } from './in-turns.ts';
 import { propose } from './propose.ts';
 import { answerRange, rangeAnswerCodec } from './answer-range.ts';
 import { rangeStream } from './range-stream.ts';
 import { ensureSpace, putBytes } from './quota.ts';
 import { checkDelete, checkPut, checkRange, checkTxn } from './request-check.ts';
 import { streaming, unary } from './service.ts';
-import { type MemberContext, withHeader } from '../driver/member-context.ts';
+import { type MemberContext, headerOf, withHeader } from '../driver/member-context.ts';
 import { waitForCleanup } from '../driver/wait-for-cleanup.ts';
+
+const deleteCodec = etcd.codec<object>('etcdserverpb.DeleteRangeResponse');
 
 const serializable = (ops: readonly RequestOp[]): boolean => ops.every((op) => op.requestRange?.serializable);
 
@@ -36,9 +42,14 @@ function put(context: MemberContext, request: PutRequest, call: Caller): Promise
   return ensureSpace(context, request.key.length + request.value.length) ?? propose(context, call, { put: request });
 }
 
-function deleteRange(context: MemberContext, request: DeleteRangeRequest, call: Caller): Promise<object> {
+async function deleteRange(context: MemberContext, request: DeleteRangeRequest, call: Caller): Promise<object> {
   checkDelete(request);
-  return propose(context, call, { deleteRange: request });
+  const { header, deleted, prevKvs } = (await propose(context, call, { deleteRange: request })) as DeleteRangeResult;
+  const rest = { header: headerOf(context, header.revision), deleted };
+  return inTurns(
+    context,
+    withList(deleteCodec, rest, prevKvs, (slice) => ({ prevKvs: slice })),
+  );
 }
 
 function txn(context: MemberContext, t: TxnRequest, call: Caller): Promise<object> {
@@ -89,7 +100,12 @@ export const kvMethods = (context: MemberContext): Method[] => [
     context,
   ),
   writing(context, 'Put', put),
-  writing(context, 'DeleteRange', deleteRange),
+  {
+    ...unary(context, '/etcdserverpb.KV/DeleteRange', (request: DeleteRangeRequest, call) =>
+      deleteRange(context, request, call),
+    ),
+    response: orEncoded(deleteCodec),
+  } as Method,
   writing(context, 'Txn', txn),
   writing(context, 'Compact', compact),
 ];

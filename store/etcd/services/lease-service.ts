@@ -8,17 +8,22 @@ import type {
   LeaseTimeToLiveRequest,
 } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { keyBytes } from '../../mvcc/key-name.ts';
+import { compareNames, keyBytes } from '../../mvcc/key-name.ts';
+import { sortInSteps, type Steps } from '../../mvcc/steps.ts';
 import { MvccError } from '../../mvcc/types.ts';
 import type { Access } from '../../auth/access.ts';
 import type { Caller } from '../auth/authorizer.ts';
+import { etcd } from '../state-machine/command.ts';
 import { answerInOrder } from './answer-in-order.ts';
+import { orEncoded } from './encoded-message.ts';
+import { inTurns, withList } from './in-turns.ts';
 import { propose } from './propose.ts';
 import { leaseTime } from './lease-time.ts';
 import { ensureSpace } from './quota.ts';
 import { type MemberContext, headerOf, withHeader } from '../driver/member-context.ts';
 import { streaming, unary, unlessLeaderLost } from './service.ts';
 
+const timeCodec = etcd.codec<object>('etcdserverpb.LeaseTimeToLiveResponse');
 const leaseBytes = 1024;
 /** the TTL that LeaseTimeToLive reports for a lease that does not exist */
 const goneTtl = -1;
@@ -43,12 +48,17 @@ async function grant(context: MemberContext, request: LeaseGrantRequest, call: C
 async function timeToLive(context: MemberContext, request: LeaseTimeToLiveRequest, call: Caller): Promise<object> {
   await context.barrier.wait();
   const TTL = await leaseTime(context, request.ID);
-  const act = (): object => {
+  // a deletion in progress has removed only some of its keys from their leases
+  while (request.keys && context.stateMachine.applying) await context.stateMachine.applying;
+  function* answer(): Steps<object> {
     const lease = context.stateMachine.state.mvcc.leases.get(request.ID);
-    if (lease === undefined || TTL === undefined) return { ID: request.ID, TTL: goneTtl };
-    const keys = request.keys ? [...lease.keys].sort().map(keyBytes) : [];
-    return { ID: request.ID, TTL, grantedTTL: lease.ttl, keys };
-  };
+    const header = headerOf(context);
+    if (lease === undefined || TTL === undefined) return { header, ID: request.ID, TTL: goneTtl };
+    const names = yield* sortInSteps(request.keys ? [...lease.keys] : [], compareNames);
+    const rest = { header, ID: request.ID, TTL, grantedTTL: lease.ttl };
+    return yield* withList(timeCodec, rest, names, (slice) => ({ keys: slice.map(keyBytes) }));
+  }
+  const act = (): object => inTurns(context, answer());
   if (!request.keys || !context.auth.enabled) return act();
   return context.auth.ask(call, (access) => access.leaseKeys(request.ID, 'read'), act);
 }
@@ -102,9 +112,12 @@ export const leaseMethods = (context: MemberContext): Method[] => [
       ),
     context,
   ),
-  unary(context, '/etcdserverpb.Lease/LeaseTimeToLive', async (request: LeaseTimeToLiveRequest, call) =>
-    withHeader(context, await timeToLive(context, request, call)),
-  ),
+  {
+    ...unary(context, '/etcdserverpb.Lease/LeaseTimeToLive', (request: LeaseTimeToLiveRequest, call) =>
+      timeToLive(context, request, call),
+    ),
+    response: orEncoded(timeCodec),
+  } as Method,
   unary(context, '/etcdserverpb.Lease/LeaseLeases', async (_request, call) =>
     withHeader(context, await leases(context, call)),
   ),
