@@ -166,10 +166,11 @@ function hashOf(events: readonly StoreEvent[]): number {
 function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
   const ends = new Map<number, bigint>();
   const revoke = store.leaseRevoke.bind(store);
-  store.leaseRevoke = (id) => {
+  store.leaseRevoke = (id, stepKeys) => {
     const before = store.revision;
-    revoke(id);
-    if (store.revision > before) ends.set(store.revision, id);
+    const revision = revoke(id, stepKeys);
+    if (revision > before) ends.set(revision, id);
+    return revision;
   };
   return ends;
 }
