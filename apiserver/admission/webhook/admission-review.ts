@@ -1,4 +1,3 @@
-import { messageOf } from '../../../base/message-of.ts';
 import { withMarkedIntegers } from '../../../api/meta/large-integer.ts';
 import { randomUUID } from 'node:crypto';
 import { normalizeObject } from '../../../api/codec/body.ts';
@@ -21,8 +20,9 @@ export interface ReviewAnswer {
   readonly result: Status | undefined;
   readonly warnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
-  /** the operations of the response's JSON patch; undefined if it has no patch */
-  readonly patch: unknown;
+  /** a JSON patch in base64, or '' */
+  readonly patch: string;
+  readonly patchType: string;
 }
 
 /**
@@ -48,23 +48,20 @@ export const reviewOf = ({ request, shown, object, old }: Subject, accepted: rea
 
 const invalid = (why: string): Error => new Error(why);
 
-const decodePatch = (patch: unknown): unknown => {
-  if (typeof patch !== 'string' || patch === '') return undefined;
-  let decoded: unknown;
-  try {
-    decoded = JSON.parse(withMarkedIntegers(Buffer.from(patch, 'base64').toString('utf8')));
-  } catch (error) {
-    throw new UndecodablePatch(messageOf(error));
+/** Returns the operations of a response's patch. Throws if it is not a JSON patch. */
+export const operationsOf = ({ patch, patchType }: ReviewAnswer): readonly unknown[] => {
+  if (patch === '') return [];
+  // Go encodes a nil slice as null
+  const operations: unknown = JSON.parse(withMarkedIntegers(Buffer.from(patch, 'base64').toString('utf8'))) ?? [];
+  if (!Array.isArray(operations)) {
+    throw invalid(`json: cannot unmarshal ${typeof operations} into Go value of type jsonpatch.Patch`);
   }
-  if (Array.isArray(decoded)) return decoded;
-  if (decoded === null) return undefined; // Go encodes a nil slice as null
-  throw new UndecodablePatch(`json: cannot unmarshal ${typeof decoded} into Go value of type jsonpatch.Patch`);
+  if (!operations.every((one) => one === null || isObject(one))) throw invalid('an operation is not an object');
+  if (operations.length > 0 && patchType !== 'JSONPatch') {
+    throw invalid(`unsupported patch type ${JSON.stringify(patchType)}`);
+  }
+  return operations;
 };
-
-/** `response.patch` does not decode to a JSON array. */
-export class UndecodablePatch extends Error {
-  override readonly name = 'UndecodablePatch';
-}
 
 const checkPatchV1 = (response: Record<string, unknown>, mutating: boolean): void => {
   const hasPatch = typeof response['patch'] === 'string' && response['patch'] !== '';
@@ -120,11 +117,7 @@ export const readReview = (review: Review, answer: unknown, mutating: boolean): 
     result: isObject(response['status']) ? response['status'] : undefined,
     warnings: strings(response['warnings']),
     auditAnnotations: textMap(response['auditAnnotations']),
-    patch: mutating ? decodePatch(response['patch']) : undefined,
+    patch: mutating ? textOf(response['patch']) : '',
+    patchType: version === 'v1' ? textOf(response['patchType']) : 'JSONPatch',
   };
-};
-
-export const patchTypeOf = (answer: unknown): string => {
-  const response = isObject(answer) ? answer['response'] : undefined;
-  return isObject(response) && typeof response['patchType'] === 'string' ? response['patchType'] : 'JSONPatch';
 };

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
-import { install, patch, setUp, until } from '../testing/webhook-server.ts';
+import { configMapCreator, install, patch, removeAll, setUp, until } from '../testing/webhook-server.ts';
 
 void t.test("a webhook's patch is decoded and defaulted for every kind of request", async (t) => {
   const setup = await setUp(t);
@@ -42,4 +42,34 @@ void t.test("a webhook's patch is decoded and defaulted for every kind of reques
   const tabs = '/apis/stable.example.com/v1/namespaces/default/crontabs';
   const labelled = await send('POST', tabs, tab, { path: '/metadata/labels', value: { a: 1 } });
   t.match(labelled.json, wrongType);
+});
+
+void t.test("a webhook's patch is read only after its verdict and its warnings", async (t) => {
+  const setup = await setUp(t);
+  const { hooks } = setup;
+  const post = configMapCreator(setup);
+  const encoded = (json: string): object => ({ patchType: 'JSONPatch', patch: Buffer.from(json).toString('base64') });
+  const removal = encoded('[{"op":"remove","path":"/data"}]');
+  const ignore = { failurePolicy: 'Ignore' };
+  const beta = { admissionReviewVersions: ['v1beta1'] };
+  const cases = [
+    ['denial-with-broken-patch', ignore, { ...encoded('{}'), allowed: false }, 400],
+    ['broken-patch', {}, encoded('{}'), 500],
+    ['operation-is-text', ignore, encoded('["x"]'), 201],
+    ['operation-is-list', ignore, encoded('[[]]'), 201],
+    ['other-type', {}, { ...removal, patchType: 'MergePatch' }, 500],
+    ['other-type-without-operations', {}, { ...encoded('[]'), patchType: 'jsonpatch' }, 201],
+    ['other-type-in-beta', beta, { ...removal, patchType: 'MergePatch' }, 201],
+  ] as const;
+  for (const [name, settings, response, status] of cases) {
+    hooks.at(`/${name}`, () => ({ allowed: true, warnings: ['w'], ...response }));
+    await install(setup, 'mutating', name, settings);
+    const answer = await until(
+      () => post('a'),
+      () => hooks.seen.some(({ path }) => path.startsWith(`/${name}?`)),
+    );
+    t.strictSame([answer.status, answer.headers.get('warning')], [status, '299 - "w"'], name);
+    hooks.at(`/${name}`, () => ({ allowed: false }));
+    await removeAll(setup);
+  }
 });

@@ -20,9 +20,9 @@ const pluginName = 'MutatingAdmissionWebhook';
 const applyPatch = async (
   { request, shown, object: current }: Subject,
   webhook: string,
-  patch: unknown,
+  patch: readonly unknown[],
 ): Promise<boolean> => {
-  if (!Array.isArray(patch) || patch.length === 0) return false;
+  if (patch.length === 0) return false;
   const { object, entry } = request;
   if (object === undefined || current === undefined) {
     const why = 'attempted to modify the object, which is not supported for this operation';
@@ -71,9 +71,9 @@ export const mutatingAdmissionWebhook = (
       const subject = await shouldCall(webhook, request, store, authorizationOf(authorizer, request));
       const key = `${pluginName}/${hook.key}`;
       if (subject === undefined || reinvocation?.skips(key)) continue;
-      const answer = await invokeWebhook(webhook, subject, services, 'admit');
-      const changed = answer !== undefined && (await applyPatch(subject, webhook.name, answer.patch));
-      annotate(request, hook, changed, answer === undefined);
+      const patch = await invokeWebhook(webhook, subject, services, 'admit');
+      const changed = patch !== undefined && (await applyPatch(subject, webhook.name, patch));
+      annotate(request, hook, changed, patch === undefined);
       if (changed) reinvocation?.changed(pluginName);
       if (webhook.reinvocationPolicy === 'IfNeeded') reinvocation?.mayRunAgain(pluginName, key);
     }

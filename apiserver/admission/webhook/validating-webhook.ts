@@ -30,8 +30,8 @@ export const validatingAdmissionWebhook = (
     }
     const outcomes = await Promise.allSettled(
       calls.map(async ({ hook, subject }, index) => {
-        const answer = await invokeWebhook(hook.webhook, subject, services, 'validating');
-        if (answer === undefined) request.annotate?.(`${prefix}${index}`, hook.webhook.name);
+        const patch = await invokeWebhook(hook.webhook, subject, services, 'validating');
+        if (patch === undefined) request.annotate?.(`${prefix}${index}`, hook.webhook.name);
       }),
     );
     const refused = outcomes.find((outcome) => outcome.status === 'rejected');

@@ -7,14 +7,7 @@ import type { WebhookClient } from '../../egress/webhook-client.ts';
 import { WebhookCallFailure } from '../../egress/webhook-failure.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { Subject } from '../evaluation.ts';
-import {
-  checkResponseTypes,
-  patchTypeOf,
-  readReview,
-  reviewOf,
-  UndecodablePatch,
-  type ReviewAnswer,
-} from './admission-review.ts';
+import { checkResponseTypes, operationsOf, readReview, reviewOf, type ReviewAnswer } from './admission-review.ts';
 import type { Webhook } from './webhook-hooks.ts';
 import type { WebhookMetrics } from './webhook-metrics.ts';
 import { targetOfClientConfig } from './target-of-client-config.ts';
@@ -84,24 +77,22 @@ const ask = async (
     throw failed('failed to call webhook', error, code);
   }
   try {
-    const result = readReview(review, answer, mutating);
-    const type = patchTypeOf(answer);
-    if (mutating && result.patch !== undefined && type !== 'JSONPatch') {
-      throw new WebhookFailure(name, `unsupported patch type ${JSON.stringify(type)}`, 503);
-    }
-    return result;
+    return readReview(review, answer, mutating);
   } catch (error) {
-    if (error instanceof WebhookFailure) throw error;
-    const what =
-      error instanceof UndecodablePatch
-        ? 'received undecodable patch in webhook response'
-        : 'received invalid webhook response';
-    throw failed(what, error, 503);
+    throw failed('received invalid webhook response', error, 503);
+  }
+};
+
+const patchOf = (webhook: string, answer: ReviewAnswer): readonly unknown[] => {
+  try {
+    return operationsOf(answer);
+  } catch (error) {
+    throw new WebhookFailure(webhook, `received undecodable patch in webhook response: ${messageOf(error)}`, 503);
   }
 };
 
 /**
- * Calls a webhook. Returns undefined if the call failed and failurePolicy is `Ignore`.
+ * Calls a webhook, and returns the operations of its patch; undefined if the call failed and failurePolicy is `Ignore`.
  * Throws a StatusError if the request must not continue.
  */
 export const invokeWebhook = async (
@@ -109,7 +100,7 @@ export const invokeWebhook = async (
   subject: Subject,
   services: WebhookServices,
   type: 'admit' | 'validating',
-): Promise<ReviewAnswer | undefined> => {
+): Promise<readonly unknown[] | undefined> => {
   const { metrics, clock } = services;
   const { name } = webhook;
   const { request } = subject;
@@ -122,8 +113,10 @@ export const invokeWebhook = async (
     for (const [key, value] of Object.entries(answer.auditAnnotations)) request.annotate?.(`${name}/${key}`, value);
     for (const text of answer.warnings) if (text !== '') request.warn?.(text);
     if (!answer.allowed) throw rejection(name, answer.result);
+    // decode the patch last, or failurePolicy `Ignore` would let a broken patch cancel a denial
+    const patch = patchOf(name, answer);
     observe(200, false);
-    return answer;
+    return patch;
   } catch (error) {
     if (error instanceof WebhookFailure) {
       const ignored = webhook.failurePolicy === 'Ignore';

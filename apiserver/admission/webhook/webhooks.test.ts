@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import t from 'tap';
-import { readReview } from './admission-review.ts';
+import { operationsOf, readReview } from './admission-review.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { sleep } from '../../../base/clock.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
@@ -345,7 +345,7 @@ void t.test('mutating webhooks', async (t) => {
 void t.test('a webhook response whose patch is null changes nothing', (t) => {
   const response = { uid: 'u', allowed: true, patchType: 'JSONPatch', patch: btoa('null') };
   const answer = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response };
-  t.equal(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true).patch, undefined);
+  t.strictSame(operationsOf(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true)), []);
   t.end();
 });
 
