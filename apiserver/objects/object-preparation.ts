@@ -244,7 +244,8 @@ export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeO
   entry.custom?.kind.prune(whole); // admission may have added unknown fields
   const normal: KubeObject = entry.custom?.kind.normalized(whole) ?? builtInForm(entry, whole, old);
   const { kind, apiVersion, metadata, ...rest } = normal;
-  return { kind, apiVersion, metadata: managedFields ? withFields(metadata, { managedFields }) : metadata, ...rest };
+  const managed = managedFields?.length ? withFields(metadata, { managedFields }) : metadata;
+  return { kind, apiVersion, metadata: managed, ...rest };
 }
 
 function builtInForm(entry: ResourceEntry, object: KubeObject, old: KubeObject = {}): KubeObject {

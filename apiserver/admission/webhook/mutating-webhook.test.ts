@@ -73,3 +73,15 @@ void t.test("a webhook's patch is read only after its verdict and its warnings",
     await removeAll(setup);
   }
 });
+
+void t.test('a webhook that empties managedFields leaves the object without them', async (t) => {
+  const setup = await setUp(t);
+  setup.hooks.at('/strip', () => patch({ op: 'replace', path: '/metadata/managedFields', value: [] }));
+  await install(setup, 'mutating', 'strip');
+  const { text } = await until(
+    () => configMapCreator(setup)('a'),
+    () => setup.hooks.seen.length > 0,
+  );
+  t.match(text, /"name":"a"/);
+  t.notMatch(text, /managedFields/);
+});
