@@ -25,7 +25,6 @@ export async function deleteObject(
   hasRoom = true,
 ): Promise<{ object: CachedObject; deleted: boolean }> {
   const { entry, services, storage, name, dryRun } = write;
-  const { admission, clock } = services;
   let shown: KubeObject | undefined;
   let deleted = false;
   let marksFirst = false as boolean;
@@ -33,11 +32,9 @@ export async function deleteObject(
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
     checkPreconditions(entry, current, options);
-    const operation = { operation: 'DELETE', object: undefined, old: current } as const;
-    const admitted = admissionRequest({ ...write, options: { ...options } }, 'DeleteOptions', operation);
-    await admission.mutate(admitted);
-    await admission.validate(admitted);
-    const next = afterDelete(entry, current, options, clock.nowMs());
+    const isRepeated = isUnderWay(entry, current, options);
+    if (!isRepeated) await admit(write, current, options);
+    const next = isRepeated ? current : afterDelete(entry, current, options, services.clock.nowMs());
     deleted = isGone(entry, next);
     // a kind with a grace period is marked as deleted even if it is removed at once
     const isShown = deleted ? entry.graceSecondsOf !== undefined : dryRun;
@@ -56,6 +53,29 @@ export async function deleteObject(
   if (result === undefined) return deleteObject(write, options, false);
   if (marksFirst) return { object: await removeMarked(write, result.object), deleted };
   return { object: shown === undefined ? result.object : result.object.withObject(shown), deleted };
+}
+
+/** True if the object is terminating, and waits for its kind's own finalizers or for a grace period that stays as it is. */
+function isUnderWay(entry: ResourceEntry, current: KubeObject, options: DeleteOptions): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds: earlier = 0 } = current.metadata ?? {};
+  if (deletionTimestamp === undefined) return false;
+  return earlier === 0 ? entry.heldBy?.(current) === true : graceSecondsAfter(earlier, options) >= earlier;
+}
+
+const graceSecondsAfter = (earlier: number, { gracePeriodSeconds = earlier }: DeleteOptions): number =>
+  gracePeriodSeconds < 0 ? 1 : gracePeriodSeconds;
+
+/** Runs admission. If the request names a pod and begins its deletion, the options show the resulting grace period. */
+async function admit(write: ObjectWrite, old: KubeObject, sent: DeleteOptions): Promise<void> {
+  const { entry, services, verb } = write;
+  const options = { ...sent };
+  if (entry.graceSecondsOf && old.metadata?.deletionTimestamp === undefined && verb !== 'deletecollection') {
+    options.gracePeriodSeconds = entry.graceSecondsOf(old, sent.gracePeriodSeconds);
+  }
+  const operation = { operation: 'DELETE', object: undefined, old } as const;
+  const admitted = admissionRequest({ ...write, options }, 'DeleteOptions', operation);
+  await services.admission.mutate(admitted);
+  await services.admission.validate(admitted);
 }
 
 /** Removes an object that this request has marked as deleted, unless another request has removed it since. */
@@ -109,7 +129,10 @@ function finalizersAfter(entry: ResourceEntry, current: readonly string[], optio
   return [...kept, ...(orphans ? [orphan] : []), ...(waits ? [foreground] : [])];
 }
 
-/** Returns the object with its deletion timestamp and finalizers, or `current` if the request has no effect. */
+/**
+ * Returns the object with its deletion timestamp and finalizers, or `current` if the request has no effect.
+ * `isUnderWay` must be false.
+ */
 function afterDelete(entry: ResourceEntry, current: KubeObject, options: DeleteOptions, nowMs: number): KubeObject {
   const before = current.metadata ?? {};
   const finalizers = finalizersAfter(entry, before.finalizers ?? [], options);
@@ -126,14 +149,8 @@ function afterDelete(entry: ResourceEntry, current: KubeObject, options: DeleteO
     return next;
   }
   const earlier = before.deletionGracePeriodSeconds ?? 0;
-  if (earlier === 0) {
-    const isSame = finalizers.join() === (before.finalizers ?? []).join();
-    return isSame || entry.heldBy?.(current) === true ? current : next;
-  }
-  // during the grace period, a request has an effect only if it shortens the period
-  const { gracePeriodSeconds: requested = earlier } = options;
-  const seconds = requested < 0 ? 1 : requested;
-  if (seconds >= earlier) return current;
+  if (earlier === 0) return finalizers.join() === (before.finalizers ?? []).join() ? current : next;
+  const seconds = graceSecondsAfter(earlier, options);
   const endMs = Date.parse(before.deletionTimestamp) - (earlier - seconds) * 1000;
   metadata.deletionTimestamp = rfc3339(Math.max(endMs, nowMs));
   metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(seconds, 1) : seconds;
