@@ -1,6 +1,7 @@
 import t, { type Test } from 'tap';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeleteOptions } from '../../../api/types/meta-v1.ts';
-import { install, setUp, until } from '../testing/webhook-server.ts';
+import { install, patch, setUp, until } from '../testing/webhook-server.ts';
 
 const namespace = '/api/v1/namespaces/default';
 const pods = `${namespace}/pods`;
@@ -48,4 +49,17 @@ void t.test('a deletion that is under way is admitted again only if the request 
   t.equal(await remove(`${pods}/bound`), 200);
   t.equal(await remove(`${pods}/bound?gracePeriodSeconds=40`), 200);
   t.equal(await remove(`${pods}/bound?gracePeriodSeconds=10`), 400);
+});
+
+void t.test('evictions and bindings are checked and carried out as a webhook has patched them', async (t) => {
+  const { hooks, server } = await withHook(t, 'mutating');
+  const post = async (name: string, subresource: string, added: object): Promise<Pod> => {
+    hooks.at('/hook', () => patch({ op: 'add', ...added }));
+    await server.admin.request('POST', `${pods}/${name}/${subresource}`, { body: { metadata: { name } } });
+    return (await server.admin.request('GET', `${pods}/${name}`)).json;
+  };
+  const evicted = await post('bound', 'eviction', { path: '/deleteOptions', value: { gracePeriodSeconds: 77 } });
+  t.equal(evicted.metadata?.deletionGracePeriodSeconds, 77);
+  const bound = await post('pending', 'binding', { path: '/target', value: { name: 'm' } });
+  t.equal(bound.spec?.nodeName, 'm');
 });

@@ -29,9 +29,9 @@ export async function bind(request: ResourceRequest): Promise<void> {
   if (binding.metadata?.name && binding.metadata.name !== name) {
     throw newBadRequest('name in URL does not match name in Binding object');
   }
-  checkTarget(binding);
   const write = { ...writeOf(request, options.dryRun), name };
   await admitSubresource({ ...write, subresource: 'binding' }, binding as unknown as KubeObject);
+  checkTarget(binding);
   await bindPod(write, binding);
   sendAny(ctx, 201, created, form);
 }

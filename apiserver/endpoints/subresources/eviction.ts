@@ -36,9 +36,9 @@ export async function evict(request: ResourceRequest): Promise<void> {
   if ((eviction.metadata?.name ?? '') !== name) {
     throw newBadRequest('name in URL does not match name in Eviction object');
   }
-  const wanted = deleteOptionsOf(eviction, options.dryRun, name);
   const write = writeOf(request, options.dryRun);
   await admitSubresource(write, eviction as unknown as KubeObject);
+  const wanted = deleteOptionsOf(eviction, options.dryRun, name);
   await evictPod({ ...write, dryRun: isDryRun(wanted) }, wanted);
   sendAny(ctx, 201, created, form);
 }
