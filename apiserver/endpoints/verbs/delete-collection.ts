@@ -1,6 +1,6 @@
 import { StatusError } from '../../../api/meta/status.ts';
 import { deleteObject } from '../../objects/delete-object.ts';
-import { deleteOptionsOf } from './delete.ts';
+import { deleteOptionsOf, warnOfOrphans } from './delete.ts';
 import { sendList } from './list-answer.ts';
 import { listQuery } from './list.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
@@ -17,6 +17,7 @@ export async function deleteCollection(request: ResourceRequest): Promise<void> 
   const options = deleteOptionsOf(ctx);
   const write = writeOf(request, isDryRun(options));
   const query = listQuery(request);
+  warnOfOrphans(request, options);
   const found = await storage.reader.list(query);
   const isLatest = query.resourceVersion === undefined && query.continue === '';
   const left = [...found.items];

@@ -23,6 +23,12 @@ export function deleteOptionsOf(ctx: ResourceRequest['ctx']): DeleteOptions {
   return options;
 }
 
+/** Warns if the kind leaves its dependents behind by default, and the request has no propagation policy. */
+export function warnOfOrphans({ ctx, entry }: ResourceRequest, options: DeleteOptions): void {
+  const hasPolicy = options.propagationPolicy !== undefined || options.orphanDependents !== undefined;
+  if (entry.deleteWarning !== undefined && !hasPolicy) ctx.reply.warn(entry.deleteWarning);
+}
+
 /** Sends a success Status, for deletions that do not return the object. */
 function sendSuccess({ ctx, entry }: ResourceRequest, form: Form, code: number, uid?: string): void {
   const { group, resource } = entry.info;
@@ -53,13 +59,7 @@ export async function remove(request: ResourceRequest): Promise<void> {
   const options = deleteOptionsOf(ctx);
   const why = entry.whyUndeletable?.(ctx.info.name);
   if (why !== undefined) throw newForbidden(groupResourceOf(entry), ctx.info.name, why);
-  if (
-    entry.deleteWarning !== undefined &&
-    options.propagationPolicy === undefined &&
-    options.orphanDependents === undefined
-  ) {
-    ctx.reply.warn(entry.deleteWarning);
-  }
+  warnOfOrphans(request, options);
   const mayBreak = services.features.has('AllowUnsafeMalformedObjectDeletion');
   if (mayBreak && options.ignoreStoreReadErrorWithClusterBreakingPotential === true) {
     await removeUnreadable(request, options, form);
