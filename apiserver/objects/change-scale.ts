@@ -85,7 +85,7 @@ export async function changeScale(
     const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object: next, old: live });
     await admission.mutate(admitted);
     const object = withReplicas(access, current, decodePatched(next, scaleKind, 'Ignore').object);
-    await admission.validate({ ...admitted, object: scaleOf(access, object) });
+    await admission.validate({ ...admitted, object: scaleOf(access, object), old: scaleOf(access, current) });
     const { managedFields: _, ...metadata } = object.metadata ?? {};
     const entries = parentEntries(managedFields, next.metadata?.managedFields, apiVersionOf(entry.info), pathOf);
     object.metadata = { ...metadata, ...managed(entries) };

@@ -404,6 +404,8 @@ void t.test('the object that a webhook receives', async (t) => {
     const { mutating, validating } = await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 2 } });
     t.equal(mutating?.metadata?.namespace, 'default');
     t.hasStrict(validating, { metadata: { namespace: 'default' }, spec: { replicas: 2 }, status });
+    await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 3 } });
+    t.notMatch(JSON.stringify(hooks.seen.at(-1)!.review.request['oldObject']), /managedFields/);
   });
 
   await t.test('mutation sees no timestamps or uid in a new object, and the namespace in an update', async (t) => {
