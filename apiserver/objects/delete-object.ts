@@ -55,7 +55,7 @@ export async function deleteObject(
   return { object: shown === undefined ? result.object : result.object.withObject(shown), deleted };
 }
 
-/** True if the object is terminating, and waits for its kind's own finalizers or for a grace period that stays as it is. */
+/** True if a terminating object waits for `heldBy`, or for a grace period that the request does not shorten. */
 function isUnderWay(entry: ResourceEntry, current: KubeObject, options: DeleteOptions): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds: earlier = 0 } = current.metadata ?? {};
   if (deletionTimestamp === undefined) return false;
