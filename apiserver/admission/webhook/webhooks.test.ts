@@ -404,7 +404,9 @@ void t.test('the object that a webhook receives', async (t) => {
     const { mutating, validating } = await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 2 } });
     t.equal(mutating?.metadata?.namespace, 'default');
     t.hasStrict(validating, { metadata: { namespace: 'default' }, spec: { replicas: 2 }, status });
-    await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 3 } });
+    const managed = { metadata: { name: 'b' }, spec: { image: 'x', replicas: 1 } };
+    await send('POST', path, { apiVersion: 'stable.example.com/v1', kind: 'CronTab', ...managed });
+    await send('PUT', `${path}/b/scale`, { metadata: managed.metadata, spec: { replicas: 3 } });
     t.notMatch(JSON.stringify(hooks.seen.at(-1)!.review.request['oldObject']), /managedFields/);
   });
 
