@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import t from 'tap';
-import { readReview } from './admission-review.ts';
+import { operationsOf, readReview } from './admission-review.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { sleep } from '../../../base/clock.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
@@ -345,7 +345,7 @@ void t.test('mutating webhooks', async (t) => {
 void t.test('a webhook response whose patch is null changes nothing', (t) => {
   const response = { uid: 'u', allowed: true, patchType: 'JSONPatch', patch: btoa('null') };
   const answer = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response };
-  t.equal(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true).patch, undefined);
+  t.strictSame(operationsOf(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true)), []);
   t.end();
 });
 
@@ -404,6 +404,10 @@ void t.test('the object that a webhook receives', async (t) => {
     const { mutating, validating } = await send('PUT', `${path}/a/scale`, { metadata, spec: { replicas: 2 } });
     t.equal(mutating?.metadata?.namespace, 'default');
     t.hasStrict(validating, { metadata: { namespace: 'default' }, spec: { replicas: 2 }, status });
+    const managed = { metadata: { name: 'b' }, spec: { image: 'x', replicas: 1 } };
+    await send('POST', path, { apiVersion: 'stable.example.com/v1', kind: 'CronTab', ...managed });
+    await send('PUT', `${path}/b/scale`, { metadata: managed.metadata, spec: { replicas: 3 } });
+    t.notMatch(JSON.stringify(hooks.seen.at(-1)!.review.request['oldObject']), /managedFields/);
   });
 
   await t.test('mutation sees no timestamps or uid in a new object, and the namespace in an update', async (t) => {
