@@ -14,5 +14,5 @@ void t.test('withStalls replaces only the problems that wait for the stalled com
     );
   t.strictSame(groups('kube-scheduler'), [['kube-scheduler', 'new'], ['web']]);
   t.strictSame(groups('kube-controller-manager'), [['kube-controller-manager', 'web'], ['new']]);
-  t.strictSame(groups('kube-controller-manager', true).toSorted(), [['kube-controller-manager'], ['new'], ['web']]);
+  t.strictSame(groups('kube-controller-manager', true), [['kube-controller-manager'], ['web'], ['new']]);
 });

@@ -33,8 +33,8 @@ export const withArguments = (program: string, args: readonly string[]): string 
 
 /**
  * Returns the first lines of the outermost init process's script. All processes in the namespaces inherit the umask and
- * the environment variables that these lines set. A node may not see a preloaded library, and each of its programs would
- * then print a warning.
+ * the environment variables that these lines set. A node may not see a preloaded library, and each of its programs
+ * would then print a warning.
  */
 export const begin = (): string => `
 set -e
