@@ -115,21 +115,14 @@ export class Recorder {
   #tapStateMachine(stateMachine: StoreStateMachine, place: number): void {
     const apply = stateMachine.apply.bind(stateMachine);
     let store: MvccStore | undefined;
-    let ends = new Map<number, bigint>();
     stateMachine.apply = (entries) => {
       const { mvcc } = stateMachine.state;
       // restoring a snapshot replaces the MvccStore, so hook the new one
       if (mvcc !== store) {
         store = mvcc;
-        ends = noteLeaseEnds(mvcc);
+        onRevision(mvcc, (leaseEnd) => this.#applied(place, mvcc.revision, mvcc.commitAt(mvcc.revision), leaseEnd));
       }
-      const before = mvcc.revision;
-      const full = apply(entries);
-      for (let revision = before + 1; revision <= mvcc.revision; revision++) {
-        this.#applied(place, revision, mvcc.commitAt(revision), ends.get(revision));
-      }
-      ends.clear();
-      return full;
+      return apply(entries);
     };
   }
 
@@ -162,15 +155,17 @@ function hashOf(events: readonly StoreEvent[]): number {
   return hash;
 }
 
-/** Hooks `leaseRevoke`. Returns a live map from the revision that a revocation creates to the revoked lease's id. */
-function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
-  const ends = new Map<number, bigint>();
-  const revoke = store.leaseRevoke.bind(store);
-  store.leaseRevoke = (id, stepKeys) => {
-    const before = store.revision;
-    const revision = revoke(id, stepKeys);
-    if (revision > before) ends.set(revision, id);
-    return revision;
-  };
-  return ends;
+/** Hooks the store's writes. Calls `listener` after each new revision, with the lease if a revocation created it. */
+function onRevision(store: MvccStore, listener: (leaseEnd: bigint | undefined) => void): void {
+  let leaseEnd: bigint | undefined;
+  for (const name of ['put', 'deleteRange', 'txn', 'leaseRevoke', 'writeStep'] as const) {
+    const write = store[name].bind(store) as (...args: unknown[]) => never;
+    store[name] = (...args: unknown[]) => {
+      if (name !== 'writeStep') leaseEnd = name === 'leaseRevoke' ? (args[0] as bigint) : undefined;
+      const before = store.revision;
+      const result = write(...args);
+      if (store.revision > before) listener(leaseEnd);
+      return result;
+    };
+  }
 }

@@ -20,6 +20,8 @@ export interface RunConfig {
   readonly catchUpEntries: number;
   readonly storeSyncMs: number;
   readonly segmentBytes: number;
+  /** if set, even the small deletions of a run take several steps, and watchers read revisions in slices */
+  readonly stepKeys: number | undefined;
   /** false if the membership may change even while members are down */
   readonly strictReconfigCheck: boolean;
   /** at this time all scheduled faults end, and clients switch from random requests to plain puts */
@@ -89,7 +91,8 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const schedule = drawn.filter(({ id, atMs }) => atMs < safetyMs && (options.only?.includes(id) ?? true));
   const strictReconfigCheck = random.next() < 0.6;
   const segmentBytes = random.next() < smallSegmentsShare ? smallSegmentBytes : defaultSegmentBytes;
-  return { ...shared, strictReconfigCheck, segmentBytes, safetyMs, schedule };
+  const stepKeys = pick(random, [undefined, undefined, 1, 2]);
+  return { ...shared, strictReconfigCheck, segmentBytes, stepKeys, safetyMs, schedule };
 }
 
 function drawFaults(random: Random): FaultName[] {

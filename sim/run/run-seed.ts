@@ -52,7 +52,7 @@ export function runSeed(config: RunConfig, trace?: TraceSink): RunResult {
 
 const memberOptions = (config: RunConfig): Partial<EtcdMemberOptions> => {
   const { heartbeatMs, electionMs, snapshotCount, catchUpEntries, storeSyncMs, strictReconfigCheck } = config;
-  const limits = { watchProgressMs: 5000, maxRequestBytes: 256 * 1024 };
+  const limits = { watchProgressMs: 5000, maxRequestBytes: 256 * 1024, stepKeys: config.stepKeys };
   return { heartbeatMs, electionMs, snapshotCount, catchUpEntries, storeSyncMs, strictReconfigCheck, ...limits };
 };
 

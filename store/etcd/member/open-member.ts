@@ -128,11 +128,12 @@ class Member implements EtcdMember {
       maxLearners: this.#options.maxLearners,
       slowApplyMs: this.#options.slowApplyMs,
       storeSyncMs: this.#options.storeSyncMs,
+      stepKeys: this.#options.stepKeys,
     });
     checkOwner(this.#options, bootstrap, this.#stateMachine.state.members);
     this.#arrival.check();
     await this.#checkAtStart();
-    this.#hub = new WatchHub(() => this.#stateMachine.state.mvcc, this.#clock);
+    this.#hub = new WatchHub(() => this.#stateMachine.state.mvcc, this.#clock, this.#options.stepKeys);
     this.#lessor = this.#makeLessor();
     this.#lessor.extendAll();
     const catchUp = () => this.#started.barrier.wait();

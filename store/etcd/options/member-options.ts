@@ -52,6 +52,8 @@ export interface EtcdMemberOptions {
   readonly catchUpEntries?: number;
   /** how often the database is synced to disk, which allows the Raft log to be truncated; default 5 s */
   readonly storeSyncMs?: number;
+  /** how many keys a member deletes, or reads for watchers, in one turn of the event loop. Only tests set it */
+  readonly stepKeys?: number | undefined;
   /** 0 means 2 GiB; negative means no quota */
   readonly quotaBackendBytes?: number;
   readonly maxRequestBytes?: number;

@@ -36,7 +36,10 @@ import { closingAfter, continuing, imageAsOf } from './state-image.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { loadState, type StoreState } from './store-state.ts';
 
-export interface StateMachineOptions extends Pick<EtcdMemberOptions, 'maxLearners' | 'slowApplyMs' | 'storeSyncMs'> {
+export interface StateMachineOptions extends Pick<
+  EtcdMemberOptions,
+  'maxLearners' | 'slowApplyMs' | 'storeSyncMs' | 'stepKeys'
+> {
   readonly backend: Backend;
   readonly listener: StateMachineListener;
   readonly clock: Clock;
@@ -48,7 +51,7 @@ export interface StateMachineOptions extends Pick<EtcdMemberOptions, 'maxLearner
 /** the number of changes that a compaction cleans up in one step */
 const compactStepChanges = 2000;
 /** the number of keys that `apply` deletes in one step */
-const stepKeys = 2000;
+const defaultStepKeys = 2000;
 
 /** The store as Raft's state machine. It changes memory first and then writes to the backend. */
 export class StoreStateMachine implements StateMachine {
@@ -62,6 +65,7 @@ export class StoreStateMachine implements StateMachine {
   readonly #observer: ApplyObserver;
   readonly #maxLearners: number;
   readonly #slowApplyMs: number;
+  readonly #stepKeys: number;
   #state: StoreState;
   readonly #sessionsChanged = new Set<string>();
   #applying: Promise<void> | undefined;
@@ -78,6 +82,7 @@ export class StoreStateMachine implements StateMachine {
     this.#clock = options.clock;
     this.#maxLearners = options.maxLearners ?? memberDefaults.maxLearners;
     this.#slowApplyMs = options.slowApplyMs ?? 0;
+    this.#stepKeys = options.stepKeys ?? defaultStepKeys;
     this.#state = state;
     this.#sink = sink;
     this.#writer = new WriteBehind(options.backend, {
@@ -319,6 +324,7 @@ export class StoreStateMachine implements StateMachine {
   /** Yields after about `stepKeys` deleted keys, so that the member still reacts to its peers. */
   *#applyEntries(entries: readonly AppliedEntry[]): Steps {
     const { state, operations } = this;
+    const stepKeys = this.#stepKeys;
     let deletesMax = operations.delete + stepKeys;
     for (const { index, term, data } of entries) {
       // the log replays entries from the durable index on, so skip those that are already in memory (etcd 14685)

@@ -73,7 +73,7 @@ export class Outlet {
 /** the maximum number of commits to scan for lagging watchers in one turn of the event loop */
 const feedCommitsMax = 2000;
 /** a revision with more changes is read in slices of this size, one per turn of the event loop */
-const feedChangesMax = 5000;
+const defaultSliceChanges = 5000;
 /** the approximate size of a response for a lagging watcher; the events of one revision are never split */
 const feedBytesMax = 1024 * 1024;
 /** the approximate limit of bytes sent to all lagging watchers in one turn of the event loop */
@@ -98,6 +98,7 @@ interface Missed {
 export class WatchHub {
   readonly #store: () => MvccStore;
   readonly #clock: Clock;
+  readonly #sliceChanges: number;
   readonly #synced = new WatcherIndex<Watcher>();
   /** lagging watchers, in the round-robin order in which they are served */
   readonly #lagging = new Set<Watcher>();
@@ -107,7 +108,8 @@ export class WatchHub {
   /** synced watchers have all events up to this revision */
   #seen: number;
 
-  constructor(store: () => MvccStore, clock: Clock) {
+  constructor(store: () => MvccStore, clock: Clock, sliceChanges = defaultSliceChanges) {
+    this.#sliceChanges = sliceChanges;
     this.#store = store;
     this.#clock = clock;
     this.#seen = store().revision;
@@ -178,8 +180,8 @@ export class WatchHub {
     const found = new Map<Watcher, StoreEvent[]>();
     if (!this.#synced.isEmpty) {
       for (let r = first; r <= store.revision; r++) {
-        const changes = store.changesAt(r, 0, feedChangesMax + 1);
-        if (changes.length > feedChangesMax) return this.catchUp();
+        const changes = store.changesAt(r, 0, this.#sliceChanges + 1);
+        if (changes.length > this.#sliceChanges) return this.catchUp();
         for (const change of changes) {
           this.#synced.visit(change.name, (watcher) => addEvent(found, watcher, change, r));
         }
@@ -326,11 +328,11 @@ export class WatchHub {
     let bytes = 0;
     let count = 0;
     for (let r = first.next; r <= until; r++) {
-      const changes = store.changesAt(r, first.nextSub, feedChangesMax + 1);
-      const nextSub = changes[feedChangesMax]?.sub ?? 0;
+      const changes = store.changesAt(r, first.nextSub, this.#sliceChanges + 1);
+      const nextSub = changes[this.#sliceChanges]?.sub ?? 0;
       if (nextSub > 0 && r > first.next) return { revision: r - 1, nextSub: 0 };
       const full = new Set<Watcher>();
-      for (const change of changes.slice(0, feedChangesMax)) {
+      for (const change of changes.slice(0, this.#sliceChanges)) {
         index.visit(change.name, (watcher) => {
           if (r < watcher.next || !watcher.wants(change)) return;
           const slice = missed.get(watcher)!;
@@ -345,7 +347,7 @@ export class WatchHub {
         index.delete(watcher);
       }
       count += changes.length;
-      if (bytes >= turnBytesMax || count >= feedChangesMax || index.isEmpty) return { revision: r, nextSub };
+      if (bytes >= turnBytesMax || count >= this.#sliceChanges || index.isEmpty) return { revision: r, nextSub };
     }
     return { revision: until, nextSub: 0 };
   }
