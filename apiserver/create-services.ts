@@ -51,6 +51,7 @@ export function createServices(foundation: ServiceDependencies): EndpointService
     authorize: (ctx, verb) => authorizeAs(auth.authorizer, ctx, verb),
     admission: new AdmissionChain([
       definitionLifecycle,
+      ...auth.admission, // before ResourceQuota, so that a refused role is not charged
       resourceClaimPermissions(objects, auth.authorizer),
       ...chosenPlugins(options.admission).map(({ make }) =>
         make({
@@ -65,7 +66,6 @@ export function createServices(foundation: ServiceDependencies): EndpointService
           manifests: options.admission?.manifests,
         }),
       ),
-      ...auth.admission,
       definitionRecheck(objects),
     ]),
     egress,

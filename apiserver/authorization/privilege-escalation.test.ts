@@ -120,3 +120,26 @@ void t.test('a namespace admin cannot reach cluster-scoped objects via paths bel
     t.equal((await admin.request('POST', path, { body: own })).status, 404, path);
   }
 });
+
+void t.test('a role or binding that grants too much is not charged to a quota', async (t) => {
+  const server = await withServer(t);
+  const { admin } = server;
+  await grant(admin, 'mallory', { apiGroups: ['rbac.authorization.k8s.io'], resources: ['*'], verbs: ['create'] });
+  const mallory = await server.clientFor('CN=mallory');
+  const bodies = {
+    roles: { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }] },
+    rolebindings: { roleRef: { kind: 'ClusterRole', name: 'cluster-admin' } },
+  };
+  const quotas = '/api/v1/namespaces/default/resourcequotas';
+  for (const [name, fields] of Object.entries(bodies)) {
+    const count = `count/${name}.rbac.authorization.k8s.io`;
+    const status = { hard: { [count]: '1' }, used: { [count]: '0' } };
+    await made(admin, quotas, { metadata: { name }, spec: { hard: status.hard } });
+    await admin.request('PUT', `${quotas}/${name}/status`, { body: { metadata: { name }, status } });
+    const path = `${rbac}/namespaces/default/${name}`;
+    const body = { metadata: { name: 'strong' }, ...fields };
+    t.match((await mallory.request('POST', path, { body })).json, { code: 403, message: /attempting to grant/ });
+    t.equal((await admin.request('POST', path, { body })).status, 201, `the quota has room for ${name}`);
+    t.hasStrict((await admin.request('GET', `${quotas}/${name}`)).json, { status: { used: { [count]: '1' } } });
+  }
+});
