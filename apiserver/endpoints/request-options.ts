@@ -206,6 +206,10 @@ export function deleteOptionsOfQuery(ctx: RequestContext): DeleteOptions {
   if (ignores !== null) options[ignoresReadError] = isTrue(ignores);
   const dryRun = ctx.query.getAll('dryRun');
   if (dryRun.length > 0) options.dryRun = dryRun;
+  for (const name of ['uid', 'resourceVersion'] as const) {
+    const value = ctx.query.get(name);
+    if (value) (options.preconditions ??= {})[name] = value;
+  }
   return options;
 }
 

@@ -11,3 +11,18 @@ void t.test('deleting all Jobs warns that their pods stay, unless the request ha
   t.equal(await warningOf('?orphanDependents=false'), null);
   t.equal(await warningOf('?labelSelector=!!'), null, 'a refused request');
 });
+
+void t.test('a deletion without a body takes its preconditions from the query', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const secrets = '/api/v1/namespaces/default/secrets';
+  const remove = async (path: string): Promise<number> => (await server.admin.request('DELETE', path)).status;
+  for (const path of [`${secrets}/a`, secrets]) {
+    const { json } = await server.admin.request('POST', secrets, { body: { metadata: { name: 'a' } } });
+    const { uid, resourceVersion } = json.metadata ?? {};
+    t.equal(await remove(`${path}?uid=earlier`), 409, `${path}: another uid`);
+    t.equal(await remove(`${path}?resourceVersion=1`), 409, `${path}: another version`);
+    t.equal(await remove(`${path}?uid=&resourceVersion=&dryRun=All`), 200, `${path}: empty values`);
+    t.equal(await remove(`${path}?uid=${uid}&resourceVersion=${resourceVersion}`), 200, `${path}: both match`);
+  }
+});
