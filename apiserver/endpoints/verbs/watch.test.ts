@@ -69,6 +69,14 @@ void t.test('watch', async (t) => {
     t.strictSame(brief(await frames(admin, 'resourceVersion=0', 2)), ['ADDED a', 'ADDED b']);
   });
 
+  await t.test('a watch that begins with the current objects marks their end, if it allows bookmarks', async (t) => {
+    for (const version of ['', '0']) {
+      const seen = await frames(admin, `resourceVersion=${version}&allowWatchBookmarks=true&timeoutSeconds=5`, 3);
+      t.strictSame(brief(seen), ['ADDED a', 'ADDED b', 'BOOKMARK ']);
+      t.strictSame(seen[2]?.object.metadata?.annotations, { 'k8s.io/initial-events-end': 'true' });
+    }
+  });
+
   await t.test('a watch from a resourceVersion sends only later events', async (t) => {
     t.strictSame(brief(await frames(admin, `resourceVersion=${first}`, 1)), ['ADDED b']);
     const coming = frames(admin, `resourceVersion=${second}`, 2);

@@ -113,7 +113,7 @@ function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start
   const { resourceVersion = 0, sendInitialEvents } = options;
   if (sendInitialEvents ?? resourceVersion === 0) {
     const initial = [...cache.range(prefix)];
-    return { initial, marksInitialEnd: sendInitialEvents === true, missed: [], after: cache.revision };
+    return { initial, marksInitialEnd: true, missed: [], after: cache.revision };
   }
   const after = resourceVersion === 0 ? cache.revision : resourceVersion;
   const missed = cache.since(after);
