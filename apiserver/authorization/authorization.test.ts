@@ -346,10 +346,10 @@ void t.test('impersonation needs permission, and changes the user', async (t) =>
 
 void t.test('the review endpoints report the permissions and identity of a user', async (t) => {
   const auth = authOf(await seededStore());
-  const review = (resource: string, spec: object, who: User, namespace = ''): Promise<KubeObject> => {
+  const review = (resource: string, spec: object, who: User, namespace?: string): Promise<KubeObject> => {
     const endpoint = auth.reviews.find((one) => one.resource === resource);
     if (endpoint === undefined) throw new Error(`no ${resource}`);
-    return endpoint.create({ kind: 'x', spec }, who, namespace);
+    return endpoint.create({ kind: 'x', spec, ...(namespace && { metadata: { namespace } }) }, who);
   };
   const resourceAttributes = { verb: 'list', resource: 'pods', namespace: 'default' };
   t.strictSame(

@@ -22,11 +22,11 @@ import { authenticated } from '../authentication/authentication-stage.ts';
 import type { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
 import { requestSelectors } from './selectors.ts';
 
-/** Answers one kind of review. `namespace` comes from the path, and is '' for cluster-scoped kinds. */
+/** Answers one kind of review. */
 export interface ReviewEndpoint {
   readonly group: string;
   readonly resource: string;
-  create(object: KubeObject, user: User, namespace: string): Promise<KubeObject>;
+  create(object: KubeObject, user: User): Promise<KubeObject>;
 }
 
 export interface ReviewOptions {
@@ -142,9 +142,8 @@ const authorizationReviews = ({ authorizer, rulesFor }: ReviewOptions): ReviewEn
     {
       group,
       resource: 'localsubjectaccessreviews',
-      async create(object, _user, namespace) {
+      async create(object) {
         const spec = specOf<SubjectAccessReviewSpec>(object);
-        object.metadata = { ...object.metadata, namespace };
         refuseInvalid(localSubjectAccessReview, object);
         return { ...object, status: await decide(authorizer, specUser(spec), spec) };
       },

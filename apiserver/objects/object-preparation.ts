@@ -38,7 +38,7 @@ export interface Prepared {
 }
 
 /** Checks that the body and the URL name the same namespace, and sets the namespace in the body. */
-export function settleNamespace(entry: ResourceEntry, object: KubeObject, namespace: string): void {
+export function settleNamespace(entry: Pick<ResourceEntry, 'info'>, object: KubeObject, namespace: string): void {
   const metadata: ObjectMeta = { ...object.metadata };
   if (!entry.info.namespaced) {
     delete metadata.namespace; // Helm charts often set a namespace on cluster-scoped objects too

@@ -26,7 +26,7 @@ export async function bind(request: ResourceRequest): Promise<void> {
   const options = writeOptions(ctx, 'CreateOptions');
   const binding = objectOf(ctx, bindingKind, options) as unknown as Binding;
   const name = ctx.info.name || (binding.metadata?.name ?? '');
-  if (binding.metadata?.name && binding.metadata.name !== name) {
+  if ((binding.metadata?.name ?? '') !== name) {
     throw newBadRequest('name in URL does not match name in Binding object');
   }
   const write = { ...writeOf(request, options.dryRun), name };

@@ -14,6 +14,7 @@ void t.test('an object that is posted to a subresource must refer to the object 
   const token = 'serviceaccounts/web/token';
   const binding = { target: { name: 'node' } };
   const bodies = { [token]: {}, 'bindings?dryRun=All': binding, 'pods/web/binding': binding, 'pods/web/eviction': {} };
+  t.equal((await post('pods/web/binding?dryRun=All', {}, binding)).status, 400, 'a binding without a name');
   for (const [path, fields] of Object.entries(bodies)) {
     t.equal((await post(path, { name: 'web', namespace: 'shop' }, fields)).status, 400, `${path}: another namespace`);
     t.equal((await post(path, { name: 'web', namespace: 'default' }, fields)).status, 201, `${path}: same namespace`);
@@ -23,4 +24,18 @@ void t.test('an object that is posted to a subresource must refer to the object 
   t.equal((await post(token, { uid: 'deleted' })).status, 409, 'the uid of an earlier account');
   t.equal((await post(token, { uid })).status, 201, 'the uid of the account');
   t.hasStrict((await post(token, {})).json, { metadata: { uid } }, 'the response names the uid');
+});
+
+void t.test('the namespace in a review follows the same rules as in a stored object', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const post = async (path: string, namespace: string): Promise<number> => {
+    const spec = { user: 'u', resourceAttributes: { namespace: 'default', verb: 'get', resource: 'pods' } };
+    const body = { metadata: { namespace }, spec };
+    return (await server.admin.request('POST', `/apis/authorization.k8s.io/v1/${path}`, { body })).status;
+  };
+  const local = 'namespaces/default/localsubjectaccessreviews';
+  t.equal(await post(local, 'shop'), 400, 'another namespace than in the URL');
+  t.equal(await post(local, ''), 201, 'no namespace');
+  t.equal(await post('subjectaccessreviews', 'default'), 201, 'a cluster-scoped review ignores the namespace');
 });

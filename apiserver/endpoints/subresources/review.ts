@@ -2,6 +2,7 @@ import type { ReviewEndpoint } from '../../authorization/reviews.ts';
 import { newUnauthorized } from '../../../api/meta/status.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import type { ResourceInfo } from '../../../api/schema/resources.ts';
+import { settleNamespace } from '../../objects/object-preparation.ts';
 import { sendAny } from '../answer.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
@@ -13,7 +14,8 @@ export async function review(ctx: RequestContext, info: ResourceInfo, endpoint: 
   const form = { ...negotiateOrThrow(ctx, undefined, false), as: 'object' as const };
   if (ctx.user === undefined) throw newUnauthorized();
   const object = objectOf(ctx, info, writeOptions(ctx, 'CreateOptions'));
-  const answer = await endpoint.create(object, ctx.user, ctx.info.namespace);
+  settleNamespace({ info }, object, ctx.info.namespace);
+  const answer = await endpoint.create(object, ctx.user);
   const { kind, apiVersion, metadata, ...rest } = answer;
   sendAny(ctx, 201, { kind, apiVersion, metadata: metadata ?? {}, ...rest }, form);
 }
