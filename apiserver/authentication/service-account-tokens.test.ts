@@ -169,6 +169,7 @@ void t.test('mint refuses invalid requests', async (t) => {
     code: 400,
     message: 'cannot bind token for serviceaccount "other" to pod running with different serviceaccount name.',
   });
+  await t.rejects(mint({ boundObjectRef: { apiVersion: 'example.com/v1', kind: 'Pod', name: 'p' } }), { code: 400 });
   await t.rejects(mint({ boundObjectRef: { apiVersion: 'v1', kind: 'constructor', name: 'p' } }), { code: 400 });
   t.throws(
     () =>

@@ -3,6 +3,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { type FieldError, invalid } from '../../api/meta/field-error.ts';
 import { newBadRequest, newConflict, newInvalid, newNotFound } from '../../api/meta/status.ts';
+import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { BoundObjectReference, TokenRequestSpec } from '../../api/types/authentication-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import {
@@ -283,8 +284,9 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     // kubectl sends null for omitted fields.
     if (!ref) return {};
     const kind = Object.hasOwn(bindable, ref.kind ?? '') ? bindable[ref.kind ?? ''] : undefined;
-    if (kind === undefined) {
-      throw newBadRequest(`cannot bind token to object of type ${typeText(ref)}`);
+    const { group, version } = parseGroupVersion(ref.apiVersion ?? '');
+    if (kind === undefined || group !== '') {
+      throw newBadRequest(`cannot bind token to object of type ${group}/${version}, Kind=${ref.kind ?? ''}`);
     }
     const { store } = this.#options;
     const resource = { group: '', resource: kind.resource };
@@ -310,9 +312,3 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return { ...claims, node: { name: nodeName, uid: node?.metadata?.uid ?? '' } };
   }
 }
-
-/** `/v1, Kind=ConfigMap`, `apps/v1, Kind=Deployment`: as Go prints a kind with its version */
-const typeText = ({ apiVersion, kind }: BoundObjectReference): string => {
-  const version = apiVersion ?? '';
-  return `${version.includes('/') ? version : `/${version}`}, Kind=${kind ?? ''}`;
-};
