@@ -111,10 +111,10 @@ async function nextVersion(
   const unallocated =
     allocator !== undefined && subresource === '' && !removes ? copyForAllocator(complete) : undefined;
   const reserved = unallocated && (await allocator?.reserve(complete, current));
-  await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
   for (const warning of [...(warnings ?? []), ...loadWarnings(complete.metadata, current.metadata)])
     write.warn(warning);
+  await services.admission.validate({ ...admitted, object: complete });
   if (removes) return { object: 'delete', last: complete, ...allocator?.release(current) };
   // the allocator runs after `checkLarge`, and may copy the old addresses and ports into the object, so compare again
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;

@@ -62,9 +62,9 @@ export async function createObject(
     const complete = checked?.object ?? normalized(entry, named);
     if (checked === undefined) validateNew(entry, complete, features, await entry.checkNew?.(complete));
     const made = await store(write, complete, async (allocated) => {
-      await services.admission.validate({ ...admitted, object: allocated });
       for (const warning of checked?.warnings ?? entry.warnings?.(complete, undefined) ?? []) write.warn(warning);
       for (const warning of loadWarnings(complete.metadata)) write.warn(warning);
+      await services.admission.validate({ ...admitted, object: allocated });
       if (!dryRun) checkUnstored(resourceVersion);
     });
     if (made !== undefined) return made;

@@ -79,6 +79,10 @@ export const quotaGroup: KindGroup = {
     services.create('third service', service),
     services.patch('service becomes a node port', 'service', { spec: { type: 'NodePort' } }),
     services.patch('service becomes a load balancer', 'service', { spec: { type: 'LoadBalancer' } }),
+    services.create('a refused creation keeps its warning', changed(service, { 'spec.externalIPs': ['1.2.3.4'] })),
+    services.patch('a refused update keeps its warning', 'service', {
+      spec: { type: 'NodePort', externalIPs: ['1.2.3.4'] },
+    }),
     secrets.create('secret', {}),
     secrets.create('secret above the quota', {}),
     deployments.create('deployment', deployment),
