@@ -166,7 +166,7 @@ function validateResizePolicy(container: Container, context: PodContext, path: s
     errors.push(...oneOf(path, policy.resourceName, ['cpu', 'memory']));
     errors.push(...oneOf(path, policy.restartPolicy, ['NotRequired', 'RestartContainer']));
     if (context.spec.restartPolicy === 'Never' && policy.restartPolicy === 'RestartContainer') {
-      errors.push(invalid(path, policy.restartPolicy, "must be 'NotRequired' when `restartPolicy` is 'Never'"));
+      errors.push(invalid(path, policy.restartPolicy, "must be 'NotRequired' when pod `restartPolicy` is 'Never'"));
     }
     return errors;
   });
@@ -245,7 +245,8 @@ export function validateEphemeralContainers(context: PodContext, path: string): 
     if (target && !others.has(target)) errors.push(notFound(`${at}.targetContainerName`, target));
     for (const key of notEphemeral) {
       const value = container[key];
-      const isSet = typeof value === 'object' ? Object.keys(value).length > 0 : value !== undefined;
+      const isSet =
+        typeof value === 'object' && key !== 'lifecycle' ? Object.keys(value).length > 0 : value !== undefined;
       errors.push(...forbiddenIf(isSet, `${at}.${key}`, 'cannot be set for an Ephemeral Container'));
     }
     for (const [i, mount] of (container.volumeMounts ?? []).entries()) {

@@ -199,7 +199,7 @@ export function deleteOptionsOfQuery(ctx: RequestContext): DeleteOptions {
   const grace = numberOf(ctx, 'gracePeriodSeconds');
   if (grace !== undefined) options.gracePeriodSeconds = grace;
   const policy = ctx.query.get('propagationPolicy');
-  if (policy) options.propagationPolicy = policy;
+  if (policy !== null) options.propagationPolicy = policy;
   const orphan = ctx.query.get('orphanDependents');
   if (orphan !== null) options.orphanDependents = isTrue(orphan);
   const ignores = ctx.query.get(ignoresReadError);

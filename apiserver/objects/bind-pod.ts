@@ -1,4 +1,5 @@
 import { rfc3339 } from '../../base/clock.ts';
+import { setCondition } from '../../api/meta/conditions.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newConflict, newNotFound } from '../../api/meta/status.ts';
 import type { Binding, Pod, PodCondition } from '../../api/types/core-v1.ts';
@@ -22,10 +23,8 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   if (pod.spec?.nodeName) throw refuse(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   if (pod.spec?.schedulingGates?.length) throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);
   // write `lastProbeTime: null` as Go does, or managedFields would assign that field to the next status writer
-  const times = { lastProbeTime: null, lastTransitionTime: rfc3339(nowMs) };
-  const scheduled = { type: 'PodScheduled', status: 'True', ...times } as unknown as PodCondition;
+  const scheduled = { type: 'PodScheduled', status: 'True', lastProbeTime: null } as unknown as PodCondition;
   const { nominatedNodeName: _, ...status } = pod.status ?? {};
-  const others = (status.conditions ?? []).filter((condition) => condition.type !== 'PodScheduled');
   const metadata = { ...pod.metadata };
   if (annotations) metadata.annotations = { ...metadata.annotations, ...annotations };
   if (labels) metadata.labels = { ...metadata.labels, ...labels };
@@ -33,7 +32,7 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
     ...pod,
     metadata,
     spec: { ...pod.spec, nodeName: binding.target.name } as Pod['spec'],
-    status: { ...status, conditions: [...others, scheduled] },
+    status: { ...status, conditions: setCondition(status.conditions, scheduled, rfc3339(nowMs)) },
   };
 }
 

@@ -44,9 +44,13 @@ export const deletionGroup: KindGroup = {
   cases: [
     pods.create('bound', { spec: { containers } }),
     pods.delete('dry run of an immediate deletion', 'bound?dryRun=All'),
+    pods.patch('pod is unschedulable', 'bound', { status: { conditions: [{ type: 'PodScheduled', status: 'False' }, { type: 'a.io/b', status: 'True' }] } }, 'status'),
+    post('binding to an invalid node name', 'bound/binding', { metadata: { name: 'bound' }, target: { name: 'A b' } }),
     post('binding', 'bound/binding', { metadata: { name: 'bound' }, target: { name: 'n' } }),
     pods.get('pod after its binding', 'bound'),
     pods.patch('a patch cannot begin a deletion', 'bound', { metadata: { deletionTimestamp: '2020-01-01T00:00:00Z' } }),
+    pods.patch('ephemeral container with an empty lifecycle', 'bound', { spec: { ephemeralContainers: [{ name: 'e', image: 'i', lifecycle: {} }] } }, 'ephemeralcontainers'),
+    pods.delete('deletion with an empty policy', 'bound?propagationPolicy='),
     pods.delete('graceful deletion', 'bound'),
     pods.patch('a patch cannot end the grace period', 'bound', { metadata: { deletionGracePeriodSeconds: 0 } }),
     pods.delete('another policy during the grace period', 'bound', foreground),
