@@ -14,7 +14,8 @@ export const leewayMs = 60_000;
 
 interface NamedReference {
   readonly name: string;
-  readonly uid: string;
+  /** absent for a pod's node if that node does not exist */
+  readonly uid?: string;
 }
 
 /** The token's `kubernetes.io` claim: its service account, and the object that the token is bound to. */
@@ -46,8 +47,8 @@ export const bindable: Readonly<Record<string, Bindable>> = {
 };
 
 /** True if the object does not exist, has another uid, or has been terminating for too long. */
-function isGone(object: KubeObject | undefined, uid: string, nowMs: number): boolean {
-  if (object === undefined || object.metadata?.uid !== uid) return true;
+function isGone(object: KubeObject | undefined, uid: string | undefined, nowMs: number): boolean {
+  if (object?.metadata === undefined || object.metadata.uid !== uid) return true;
   const { deletionTimestamp } = object.metadata;
   return deletionTimestamp !== undefined && Date.parse(deletionTimestamp) < nowMs - leewayMs;
 }

@@ -270,3 +270,10 @@ void t.test('the URL of the keys has no double slash if the issuer ends with a s
   await discovery?.handle(ctx);
   t.hasStrict(JSON.parse(ctx.reply.body), { issuer: 'https://a.test/', jwks_uri: 'https://a.test/openid/v1/jwks' });
 });
+
+void t.test('a pod’s token names no node uid if the node does not exist', async (t) => {
+  const { tokens, store } = await setup(ec);
+  store.objects.set('/nodes', []);
+  const token = await minted(tokens, { boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name: 'p' } });
+  t.match(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString(), /"node":\{"name":"node-1"\}/);
+});

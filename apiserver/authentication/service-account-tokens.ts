@@ -309,6 +309,6 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const claims = { [kind.claim]: { name: ref.name ?? '', uid } };
     if (kind.claim !== 'pod' || !nodeName) return claims;
     const node = await store.get('', 'nodes', '', nodeName);
-    return { ...claims, node: { name: nodeName, uid: node?.metadata?.uid ?? '' } };
+    return { ...claims, node: { name: nodeName, uid: node?.metadata?.uid } };
   }
 }
