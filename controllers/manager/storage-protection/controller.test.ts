@@ -96,3 +96,17 @@ void t.test('a terminating pod uses its claim while any kind of container runs',
     test.equal(unused({ [list]: [{ state: { terminated: {} } }] }), 'True');
   }
 });
+
+void t.test('a deleted claim stays for an ephemeral volume only if the pod owns it', async (test) => {
+  const { create, remove, names } = await start(test);
+  const volumes = ['own', 'earlier'].map((name) => ({ name, ephemeral: {} }));
+  const pod = create(pods, { metadata: { name: 'p' }, spec: { nodeName: 'n1', volumes } });
+  for (const [name, uid] of Object.entries({ 'p-own': pod.metadata?.uid, 'p-earlier': 'other' })) {
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller: true }];
+    const finalizers = ['kubernetes.io/pvc-protection'];
+    create(persistentVolumeClaims, { metadata: { name, ownerReferences, finalizers } });
+    await remove(persistentVolumeClaims, name);
+  }
+  await eventually('one claim is gone', () => names(persistentVolumeClaims).length === 1);
+  test.strictSame(names(persistentVolumeClaims), ['p-own']);
+});

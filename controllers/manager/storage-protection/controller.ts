@@ -6,7 +6,7 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { protectionController } from '../protection.ts';
 import { watch } from '../watch.ts';
 import { claimKeysOf, unusedClaimController } from './unused-claims.ts';
-import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
+import { isClassUsed, isVolumeUsed, useKeysOf, usesOf } from './usage.ts';
 
 /** indexes pods by the claims whose deletion they block */
 const blockedIndex = 'blockedClaim';
@@ -17,7 +17,7 @@ const blockedIndex = 'blockedClaim';
  */
 export function claimProtectionController(context: ControllerContext): Controller {
   const running = context.informers.informer(pods);
-  running.addIndex(blockedIndex, (pod) => claimsOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`));
+  running.addIndex(blockedIndex, usesOf);
   const claims = context.informers.informer(persistentVolumeClaims).lister;
   /** terminating claims that the server showed as unused. They stay so, because no kubelet starts a pod with one */
   const unused = new WeakSet<PersistentVolumeClaim>();
@@ -27,14 +27,14 @@ export function claimProtectionController(context: ControllerContext): Controlle
     finalizer: 'kubernetes.io/pvc-protection',
     async isUsed(claim) {
       const namespace = claim.metadata?.namespace;
-      if (running.lister.byIndex(blockedIndex, keyOf(claim)).length > 0) return true;
+      if (useKeysOf(claim).some((key) => running.lister.byIndex(blockedIndex, key).length > 0)) return true;
       if (unused.has(claim)) return false;
       // List the pods from the API server, because the cache may not show a pod that was just scheduled.
       // The result also holds for the namespace's other claims that are already terminating.
       const terminating = [claim, ...claims.list(namespace).filter(({ metadata }) => metadata?.deletionTimestamp)];
       const { items } = await context.client.resource(pods).list({ namespace });
-      const used = new Set(items.flatMap(claimsOf));
-      for (const each of terminating) if (!used.has(each.metadata?.name ?? '')) unused.add(each);
+      const used = new Set(items.flatMap(usesOf));
+      for (const each of terminating) if (!useKeysOf(each).some((key) => used.has(key))) unused.add(each);
       return !unused.has(claim);
     },
     watches: [
