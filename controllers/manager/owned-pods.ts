@@ -158,6 +158,15 @@ export class OwnedPods<O extends KubeObject> implements Source {
     });
   }
 
+  /** Creates and deletes pods, and then throws the first error. So a refused write of one kind blocks no other. */
+  async change(owner: O, wanted: readonly Pod[], doomed: readonly Pod[]): Promise<void> {
+    // Create first, because `create` resets the expectations, while `delete` adds to them.
+    const created = await this.create(owner, wanted);
+    const deleted = await this.delete(owner, doomed);
+    const error = created.error ?? deleted.error;
+    if (error !== undefined) throw error;
+  }
+
   async create(owner: O, wanted: readonly Pod[]): Promise<PodChanges> {
     const key = keyOf(owner);
     this.#expectations.expect(key, wanted.length);

@@ -2,6 +2,7 @@ import t from 'tap';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { controllerRevisions, daemonSets, nodes, pods } from '../../../client/resources.ts';
+import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 import { nodeOf } from './daemon-pod.ts';
@@ -119,4 +120,18 @@ void t.test('a DaemonSet restores its current revision if a user deletes it', as
     store.delete(controllerRevisions, 'default', list(controllerRevisions)[0]?.metadata?.name ?? '', undefined);
   }
   await test.resolves(eventually('the revision exists', () => list(controllerRevisions).length === 1));
+});
+
+void t.test('a new node gets its pod, although the deletion of another pod is refused', async (test) => {
+  const controllers = ['daemonset-controller'];
+  const { server, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  server.intercept = (method) => (method === 'DELETE' ? new FakeStatus(403, 'Forbidden', 'denied') : undefined);
+  create(nodes, { metadata: { name: 'n1' } });
+  const selector = { matchLabels: { app: 'web' } };
+  create(daemonSets, { metadata: { name: 'agent' }, spec: { selector, template: template('web:1') } });
+  await eventually('n1 has a pod', () => list(pods).length === 1);
+  patch(nodes, 'n1', { spec: { taints: [{ key: 'retired', effect: 'NoExecute' }] } });
+  create(nodes, { metadata: { name: 'n2' } });
+  await eventually('n2 has a pod', () => list(pods).length === 2);
+  test.strictSame(new Set(list(pods).map(nodeOf)), new Set(['n1', 'n2']));
 });

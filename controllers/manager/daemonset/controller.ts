@@ -110,15 +110,8 @@ class Daemons {
       if (waitMs > 0) waits.push(waitMs);
       return waitMs === 0;
     });
-    // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
-    const wanted = doomed.length > 0 ? [] : plan.create.map((node) => daemonPod(set, node, hash));
-    const { error } =
-      doomed.length > 0
-        ? await this.owned.delete(set, doomed.slice(0, podsPerSyncMax))
-        : wanted.length > 0
-          ? await this.owned.create(set, wanted.slice(0, podsPerSyncMax))
-          : {};
-    if (error !== undefined) throw error;
+    const wanted = plan.create.slice(0, podsPerSyncMax).map((node) => daemonPod(set, node, hash));
+    await this.owned.change(set, wanted, doomed.slice(0, podsPerSyncMax));
     return waits.length === 0 ? undefined : Math.min(...waits);
   }
 

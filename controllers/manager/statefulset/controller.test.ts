@@ -154,3 +154,34 @@ void t.test('a Parallel set starts the pods that have claims, although a later c
   await eventually('a pod exists', () => list(pods).length > 0);
   test.equal(list(pods).length, 1);
 });
+
+void t.test('a set replaces a pod, although a write for another pod is refused', async (test) => {
+  const cases = [
+    { refused: 'DELETE', target: '/pods/web-1', change: { replicas: 1 } },
+    {
+      refused: 'PATCH',
+      target: '/persistentvolumeclaims/data-web-1',
+      change: { replicas: 1, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } },
+    },
+  ];
+  for (const { refused, target, change } of cases) {
+    const controllers = ['statefulset-controller'];
+    const { server, store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+    const spec = {
+      replicas: 2,
+      podManagementPolicy: 'Parallel',
+      selector: { matchLabels: { app: 'web' } },
+      template: template('web:1'),
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    };
+    create(statefulSets, { metadata: { name: 'web' }, spec });
+    await eventually('both pods are counted', () => list(statefulSets)[0]?.status?.replicas === 2);
+    server.intercept = (method, path) =>
+      method === refused && path.endsWith(target) ? new FakeStatus(403, 'Forbidden', 'denied') : undefined;
+    patch(statefulSets, 'web', { spec: change });
+    await eventually('the change is observed', () => list(statefulSets)[0]?.status?.observedGeneration === 2);
+    store.delete(pods, 'default', 'web-0', {});
+    await eventually('web-0 is back, and web-1 stays', () => list(pods).length === 2);
+    test.pass(`${refused} ${target}`);
+  }
+});

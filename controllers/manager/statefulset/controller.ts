@@ -98,15 +98,21 @@ class Members {
     const current = known.find((other) => nameOf(other) === set.status?.currentRevision) ?? revision;
     const nowMs = this.#clock.nowMs();
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
+    // The garbage collector may be orphaning a deleted set's claims. If it took them back, they would go with it.
+    const kept = set.metadata?.deletionTimestamp ? [] : pods;
+    let memberError: unknown;
     try {
-      // The garbage collector may be orphaning the claims. If the set took them back, they would be deleted with it.
-      if (set.metadata?.deletionTimestamp) return undefined;
-      for (const pod of pods) await this.#keepMember(set, pod);
-    } finally {
-      // Write the status after the claims: once it confirms a new retention policy, a client may delete the set.
-      await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
+      for (const pod of kept) await this.#keepMember(set, pod);
+    } catch (error) {
+      memberError = error;
     }
-    if (mayManage) await this.#carryOut(set, planPods(view), known);
+    // Write the status after the claims: once it confirms a new retention policy, a client may delete the set.
+    await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
+    if (set.metadata?.deletionTimestamp) return undefined;
+    // After an error, still replace missing pods. Delete none, because their claims may have the wrong owners.
+    const steps = planPods(view).filter(({ action }) => memberError === undefined || action === 'create');
+    if (mayManage) await this.#carryOut(set, steps, known);
+    if (memberError !== undefined) throw memberError;
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
     const requeueAfterMs = untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);
@@ -137,11 +143,8 @@ class Members {
         this.#recorder.event(statefulSets, set, 'Warning', 'FailedCreate', message);
       }
     }
-    const deleted = doomed.length > 0 ? await this.owned.delete(set, doomed) : undefined;
-    // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
-    const created = wanted.length > 0 && !deleted ? await this.owned.create(set, wanted) : undefined;
-    const error = deleted?.error ?? created?.error ?? claimError;
-    if (error !== undefined) throw error;
+    await this.owned.change(set, wanted, doomed);
+    if (claimError !== undefined) throw claimError;
   }
 
   /** Creates the pod's claims. Stops at one that is being deleted or belongs to an earlier pod, and returns it. */
