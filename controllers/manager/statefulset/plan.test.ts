@@ -42,6 +42,7 @@ void t.test('planPods changes a StatefulSet’s pods one at a time, or all at on
     ['only the first pod is created', {}, '', '+0new'],
     ['the next pod is created once the previous one is ready', {}, '0', '+1new'],
     ['the next pod waits while the previous one is not ready', {}, '0x', ''],
+    ['a name that ends in a number above 32 bits has no ordinal', {}, '0 1 2 20260101120000', ''],
     ['the next pod waits for minReadySeconds', { minReadySeconds: 11 }, '0', ''],
     ['parallel: all missing pods are created at once', parallel, '1x', '+0new +2new'],
     ['ordinals.start sets the first ordinal', { ordinals: { start: 5 }, replicas: 1 }, '', '+5new'],

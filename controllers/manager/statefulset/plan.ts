@@ -21,10 +21,10 @@ export type Step =
   | { readonly action: 'create'; readonly ordinal: number; readonly revision: string }
   | { readonly action: 'delete'; readonly pod: Pod };
 
-/** Returns 3 for `web-3` in the set `web`; undefined if the name is not one of this set's pods. */
+/** Returns 3 for `web-3` in the set `web`; undefined if the name is not one of this set's pods. Ordinals are int32. */
 export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   const [, parent, ordinal] = /^(.*)-(\d+)$/.exec(pod.metadata?.name ?? '') ?? [];
-  return parent === set.metadata?.name ? Number(ordinal) : undefined;
+  return parent === set.metadata?.name && Number(ordinal) < 2 ** 31 ? Number(ordinal) : undefined;
 }
 
 const isLeaving = (pod: Pod): boolean => pod.metadata?.deletionTimestamp !== undefined;
