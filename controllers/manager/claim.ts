@@ -90,7 +90,7 @@ const finalizersBut = (object: KubeObject, finalizer: string | undefined): strin
  * Replaces the owners of an object; returns undefined if the object is gone.
  * Throws on a conflict, so that the work queue retries the sync.
  */
-export async function patchOwners<T extends KubeObject>(
+async function patchOwners<T extends KubeObject>(
   resource: ResourceClient<T>,
   object: T,
   ownerReferences: OwnerReference[],

@@ -185,3 +185,25 @@ void t.test('a set replaces a pod, although a write for another pod is refused',
     test.pass(`${refused} ${target}`);
   }
 });
+
+void t.test('a change of a claim’s owners that a policy refuses is reported and retried', async (test) => {
+  const controllers = ['statefulset-controller'];
+  const { server, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: { app: 'web' } },
+    template: template('web:1'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  };
+  create(statefulSets, { metadata: { name: 'web' }, spec });
+  const isOwned = (): boolean => !!list(persistentVolumeClaims)[0]?.metadata?.ownerReferences;
+  await eventually('the set owns the claim', isOwned);
+  server.intercept = (_, path) => (path.endsWith('/data-web-0') ? new FakeStatus(422, 'Invalid', 'denied') : undefined);
+  patch(statefulSets, 'web', { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } } });
+  const update = () => list(events).find(({ reason }) => reason?.endsWith('Update'));
+  await eventually('an event reports the update', () => update() !== undefined);
+  test.equal(update()?.message, 'Update Pod web-0 in StatefulSet web failed error: denied');
+  server.intercept = () => undefined;
+  await eventually('the claim has no owner', () => !isOwned());
+});

@@ -3,13 +3,12 @@ import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../.
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
-import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
-import { overwriteStatus } from '../../../client/conflicts.ts';
+import { ifFound, isAlreadyExists, isConflict, messageOf } from '../../../client/api-errors.ts';
+import { overwriteStatus, replaceLists } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
-import { patchOwners } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { untilAvailableMs } from '../pod-state.ts';
@@ -203,8 +202,17 @@ class Members {
         this.#recorder.event(statefulSets, set, 'Warning', 'ConflictingController', message);
       }
       const owners = claimOwners(set, pod, !isWanted(set, ordinal), claim);
-      if (owners) await patchOwners(this.#claimClient, claim, owners);
-      isChanged ||= owners !== undefined;
+      if (owners === undefined) continue;
+      const ownerReferences = owners.length === 0 ? null : owners;
+      const dependsOn = ['/metadata/deletionTimestamp'] as const;
+      try {
+        await ifFound(replaceLists(this.#claimClient, claim, 'metadata', { ownerReferences }, dependsOn));
+      } catch (error) {
+        const message = `Update Pod ${nameOf(pod)} in StatefulSet ${nameOf(set)} failed error: ${messageOf(error)}`;
+        if (!isConflict(error)) this.#recorder.event(statefulSets, set, 'Warning', 'FailedUpdate', message);
+        throw error;
+      }
+      isChanged = true;
     }
     return isChanged;
   }
