@@ -72,8 +72,8 @@ const userNamespaceOf = (pid: number): string => {
 };
 
 /**
- * The launcher for ordinary users.
- * Its shell waits for the user namespace's id mappings: only a later `exec` gives the process root's capabilities.
+ * The launcher for ordinary users. Its shell waits until we have written the user namespace's id mappings, because a
+ * process gets the capabilities of root only if it calls `exec` after that.
  */
 export const asUser = (prefix: readonly string[], map = mapIds): Launcher => ({
   name: 'unshare',
