@@ -11,14 +11,16 @@ import {
   Cluster,
   PeerNetwork,
   adminClient,
+  changeCluster,
   ensurePki,
   knownComponent,
   onReservedPorts,
   runningComponents,
   withChoices,
+  withClusterLock,
 } from '../cluster/cluster.ts';
 import type { Plan, RunOptions } from '../cluster/cluster.ts';
-import { everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import { everyPlace, findState, hasCluster, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
   Snapshots,
@@ -89,9 +91,14 @@ class HostedCluster implements HostCalls {
   }
 
   async create(options: HostOptions): Promise<Place> {
-    if (options.snapshot !== undefined && findState(options.dataDir)) {
+    if (!findState(options.dataDir)) return this.#open(options);
+    if (options.snapshot !== undefined) {
       throw new UserError(`${options.dataDir} has a cluster already, and only a new one can start from a snapshot`);
     }
+    return changeCluster(options.dataDir, () => this.#open(options), warn);
+  }
+
+  async #open(options: HostOptions): Promise<Place> {
     const config = await configOf(options);
     this.#isTemporary = options.isTemporary;
     this.#layout = layoutOf(config);
@@ -241,7 +248,10 @@ class HostedCluster implements HostCalls {
   async end(): Promise<void> {
     await this.#opened?.close();
     // a temporary cluster needs no clean shutdown, because its data is deleted next
-    await this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined);
+    const stop = async (): Promise<void> => this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined);
+    // the next program may open the folder while the cluster is still stopping. The lock makes it wait
+    const kept = this.#isTemporary ? undefined : this.#processes?.layout.dataDir;
+    await (kept !== undefined && hasCluster(kept) ? withClusterLock(kept, stop).catch(stop) : stop());
     await this.#network?.close();
     if (!this.#isTemporary || this.#layout === undefined) return;
     await this.#processes?.delete();

@@ -11,10 +11,13 @@ import { processStateOf } from '../../base/system/process-table.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps, deployments, leases } from '../../client/resources.ts';
+import { withClusterLock } from '../../cluster/members/changes/cluster-lock.ts';
+import { noteEnd, stateOf } from '../../cluster/processes/processes.ts';
+import { loadState } from '../../cluster/state/layout/state.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
-import { execute, kuorum } from '../../testing/local-cluster.ts';
+import { execute, kuorum, pause } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -220,4 +223,26 @@ void t.test('a cluster with an explicit dataDir keeps its data after it stops', 
   const warned = new Promise((resolve) => process.once('warning', resolve));
   await (await startCluster({ dataDir })).stop();
   t.match(await warned, { message: /is already running/ });
+});
+
+void t.test('startCluster first finishes a stop that an interrupted command has begun', async (t) => {
+  const dataDir = join(t.testdir(), 'kept');
+  const first = await startCluster({ dataDir, nodes: 0 });
+  t.teardown(() => first.stop());
+  const layout = loadState(dataDir);
+  const { pid } = stateOf(layout, 'replica-1');
+  await first.pause('replica-1'); // so that it is still stopping when the next start begins
+  noteEnd(layout, 'replica-1', { isStopping: true });
+  process.kill(pid!, 'SIGTERM');
+  const second = await startCluster({ dataDir });
+  t.equal(processStateOf(pid!), 'gone');
+  await t.resolves(second.list('namespaces'));
+
+  const { stopping } = await withClusterLock(dataDir, async () => {
+    const stopping = second.stop();
+    await pause(300);
+    t.equal(stateOf(layout, 'front').state, 'running', 'a stop takes the lock, so that no start can overlap with it');
+    return { stopping };
+  });
+  await stopping;
 });
