@@ -11,6 +11,8 @@ const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes 
 const memoryText = (bytes: number): string => (bytes === 0 ? '-' : mebibytes(bytes));
 const orDash = (value: string | number | null): string => (value === null || value === '' ? '-' : String(value));
 
+const stateText = ({ state, isStopping }: ProcessStatus): string => (isStopping ? 'stopping' : state);
+
 const healthColors: Readonly<Record<string, (text: string) => string>> = {
   healthy: pc.green,
   degraded: pc.yellow,
@@ -22,7 +24,7 @@ const healthColors: Readonly<Record<string, (text: string) => string>> = {
 function replicaRow(replica: ReplicaStatus): string[] {
   return [
     replica.name,
-    replica.health,
+    replica.isStopping ? 'stopping' : replica.health,
     orDash(replica.role),
     orDash(replica.term),
     orDash(replica.revision),
@@ -114,13 +116,13 @@ function machineLines({ machines, losses = '', warnings = [] }: ClusterStatus): 
 const troubledMax = 20;
 const isTroubled = ({ ready, state }: NodeStatus): boolean => ready !== 'True' || state !== 'running';
 
-const fleetRow = ({ name, state, pid, residentBytes }: ProcessStatus, nodes: readonly NodeStatus[]): string[] => [
-  name,
+const fleetRow = (fleet: ProcessStatus, nodes: readonly NodeStatus[]): string[] => [
+  fleet.name,
   `${nodes.filter(({ ready }) => ready === 'True').length} of ${nodes.length}`,
   'simulated',
-  state,
-  orDash(pid),
-  memoryText(residentBytes),
+  stateText(fleet),
+  orDash(fleet.pid),
+  memoryText(fleet.residentBytes),
 ];
 
 /** Returns the readable output of `kuorum status`. */
@@ -142,20 +144,20 @@ export function statusText(status: ClusterStatus): string {
       node.name,
       orDash(node.ready),
       orDash(node.runtime),
-      node.state === 'unknown' ? 'unreachable' : node.state,
+      node.state === 'unknown' ? 'unreachable' : stateText(node),
       orDash(node.pid),
       memoryText(node.residentBytes),
     ]),
   ];
   const otherRows = [status.front, status.boundary ?? [], status.link ?? []]
     .flat()
-    .map(({ name, state, pid, residentBytes }) => [plainName(name), state, orDash(pid), memoryText(residentBytes)]);
+    .map((each) => [plainName(each.name), stateText(each), orDash(each.pid), memoryText(each.residentBytes)]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
   const alarms = alarmsIn(status.replicas.flatMap(({ problems }) => problems));
   const change = status.lastLeaderChange;
   const leaders = Object.entries(status.leaders ?? {}).map(([name, holder]) => `  ${name}: ${holder || 'none'}`);
   return [
-    `${pc.bold(status.name)}  ${status.server}  (balancer ${status.front.state})`,
+    `${pc.bold(status.name)}  ${status.server}  (balancer ${stateText(status.front)})`,
     ...(status.serviceUrl === null ? [] : [`Services: ${status.serviceUrl}`]),
     ...(status.externalStore ? [`Store: the etcd at ${status.externalStore.join(', ')}`] : []),
     '',

@@ -29,7 +29,7 @@ import { hasOwnStore } from '../../state/config/external-store.ts';
 import { withAdminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { otherClusterOnPorts } from '../../processes/ports.ts';
-import { stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
+import { isStopping, stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
 
 /**
  * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions may add fields, but
@@ -94,6 +94,8 @@ export interface ProcessStatus {
   readonly stopReason: string | null;
   /** `unknown` if its machine gave no answer */
   readonly state: RunState | 'unknown';
+  /** true if a command has begun to stop the process, and it has not exited yet; absent otherwise */
+  readonly isStopping?: true;
   readonly pid: number | null;
   readonly residentBytes: number;
 }
@@ -160,6 +162,7 @@ export function processStatus(layout: Layout, name: string): ProcessStatus {
   return {
     name,
     state,
+    ...(isStopping(layout, name) && { isStopping: true }),
     stopReason: stopReasonOf(layout, name) ?? null,
     pid: pid ?? null,
     residentBytes: pid === undefined ? 0 : residentBytesOf(pid),
