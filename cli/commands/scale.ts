@@ -1,4 +1,6 @@
+import { unlessAborted } from '../../base/abort.ts';
 import { print } from '../../base/print.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { UserError } from '../../base/user-error.ts';
 import { Cluster, originAfterScale, runningComponents, withChoices, type Plan } from '../../cluster/cluster.ts';
 import { loadState, refuseOnMachines, type Layout } from '../../cluster/files.ts';
@@ -13,6 +15,8 @@ export interface ScaleOptions {
   readonly drainTimeout?: number;
   readonly dryRun?: boolean;
 }
+
+const interruptedText = 'interrupted; the change may be incomplete. Run the same command again to complete it';
 
 /** Changes the numbers of replicas and nodes. A stopped cluster is started for the change and stopped again. */
 export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dryRun }: ScaleOptions): Promise<void> {
@@ -33,13 +37,10 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
     const plan = await planFor(layout);
     const wasStopped = runningComponents(layout).length === 0;
     if (wasStopped) print('The cluster is stopped. Starting it for this change, and stopping it again afterwards');
-    const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout };
-    process.once('SIGINT', () => {
-      print('Interrupted: the change may be incomplete. Run the same command again to complete it');
-      process.kill(process.pid, 'SIGINT');
-    });
+    const signal = abortOnEndSignals(() => new UserError(interruptedText, 130));
+    const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout, signal };
     try {
-      const faults = await new Cluster(layout).run(plan, options);
+      const faults = await unlessAborted(new Cluster(layout).run(plan, options), signal);
       if (faults.length > 0) throw new UserError(`some steps failed:\n  ${faults.join('\n  ')}`);
     } finally {
       if (wasStopped) await Cluster.open(dataDir).stop();

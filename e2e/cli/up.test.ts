@@ -131,6 +131,15 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     });
   }
 
+  await t.test('Ctrl-C during `scale` stops a cluster that was started only for the change', async (t) => {
+    const scale = new Foreground(['scale', '--nodes', '1', '--data-dir', dataDir]);
+    t.teardown(() => scale.stop('SIGKILL'));
+    while (stateOf(loadState(dataDir), 'replica-1').pid === undefined) await pause(10);
+    t.equal(await scale.stop('SIGINT'), 130);
+    t.match(scale.output, /Run the same command again/);
+    t.strictSame(pidsOf(await cluster.status()), []);
+  });
+
   await t.test('`up` in the foreground exits when another command stops the cluster', async (t) => {
     const up = new Foreground(upArguments);
     t.teardown(() => up.stop('SIGKILL'));
@@ -186,6 +195,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       await cluster.run('pause', 'node-1'); // so that the node is still stopping when the command begins
       noteEnd(layout, 'node-1', { isStopping: true });
       process.kill(pid!, 'SIGTERM');
+      t.match(await cluster.run('status'), /^node-1 .* stopping /m);
       t.match(await cluster.run(...command), /node-1 +ready/);
       t.strictSame(leftOf([pid!]), []);
     }
