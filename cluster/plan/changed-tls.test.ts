@@ -7,6 +7,7 @@ import { findState, saveState } from '../state/layout/state.ts';
 import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { readPair } from '../state/pki/pem-files.ts';
 import { observe } from './observe.ts';
+import { plan } from './plan.ts';
 
 void t.test('each change of the tls settings causes exactly one renewal of the certificates', async (t) => {
   const dataDir = t.testdir();
@@ -25,4 +26,16 @@ void t.test('each change of the tls settings causes exactly one renewal of the c
     t.equal(certificate.checkHost('a.test') ?? '', name);
     t.strictSame(observe(layout, findState(dataDir)).dueCertificates, []);
   }
+});
+
+void t.test('changed tls settings are saved after the renewal, so that an interrupted one is repeated', (t) => {
+  const dataDir = t.testdir();
+  const stored = saveState({ ...parseClusterConfig('', 'c'), dataDir });
+  const config = { ...parseClusterConfig('tls: {certificateDays: 30}', 'c'), dataDir };
+  const { steps } = plan({ config }, observe(layoutOf(config), stored));
+  t.strictSame(
+    steps.slice(0, 3).map((step) => step.do),
+    ['certificates', 'save', 'kubeconfig'],
+  );
+  t.end();
 });

@@ -168,13 +168,17 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
   if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
+  const certificates = when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates });
+  // once new tls settings are saved, a later plan no longer sees that they call for a renewal
+  const renewsFirst = changed?.some((key) => key.startsWith('tls.')) === true;
   const steps: Step[] = [
     ...when(isServing && drained.length > 0, { do: 'drain', nodes: drained }),
     ...when(surplus.length > 0, { do: 'stop', components: surplus }),
     ...when(resize.added.length > 0, { do: 'reserve', replicas: resize.added }),
+    ...(renewsFirst ? certificates : []),
     { do: 'save', changed, origin },
     ...(snapshot === undefined ? [] : [{ do: 'load-snapshot', file: snapshot } as const]),
-    ...when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates }),
+    ...(renewsFirst ? [] : certificates),
     { do: 'kubeconfig' },
     ...(isServing ? restartsForFirstNode(observed) : []),
     ...processSteps(layout, observed),
