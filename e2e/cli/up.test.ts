@@ -140,6 +140,15 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     t.strictSame(pidsOf(await cluster.status()), []);
   });
 
+  await t.test('a change continues if its output is closed, as in `kuorum scale | head -1`', async (t) => {
+    const scale = new Foreground(['scale', '--nodes', '1', '--data-dir', dataDir]);
+    t.teardown(() => cluster.run('down'));
+    await scale.printed(/The cluster is stopped/);
+    scale.child.stdout?.destroy();
+    t.equal(await scale.ended, 0);
+    t.strictSame(pidsOf(await cluster.status()), []);
+  });
+
   await t.test('`up` in the foreground exits when another command stops the cluster', async (t) => {
     const up = new Foreground(upArguments);
     t.teardown(() => up.stop('SIGKILL'));
