@@ -227,7 +227,7 @@ void t.test('a cluster with an explicit dataDir keeps its data after it stops', 
 
 void t.test('startCluster first finishes a stop that an interrupted command has begun', async (t) => {
   const dataDir = join(t.testdir(), 'kept');
-  const first = await startCluster({ dataDir, nodes: 0 });
+  const first = await startCluster({ dataDir, nodes: 0, separateProcesses: true });
   t.teardown(() => first.stop());
   const layout = loadState(dataDir);
   const { pid } = stateOf(layout, 'replica-1');
