@@ -11,6 +11,7 @@ import { checkDamage, damageOf, damagedReplicas, replicasToHeal } from '../membe
 import { quorumOf } from '../members/majority.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { stateOf, noteAborted } from '../processes/processes.ts';
+import { untilStartsSettle } from '../processes/real-nodes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { observeMembers } from './observe-members.ts';
 import { observe } from './observe.ts';
@@ -158,6 +159,7 @@ async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonl
       }
     }
   } catch (error) {
+    await untilStartsSettle();
     // do not stop components that have exited on their own, so that the status still shows why
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);

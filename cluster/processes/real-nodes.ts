@@ -136,8 +136,19 @@ function hasLostFiles(initPid: number | undefined): boolean {
   }
 }
 
+const startsInProgress = new Set<Promise<void>>();
+
+/** Waits for the starts that this process has begun. Until then, a stop would miss the processes that they create. */
+export const untilStartsSettle = (): Promise<unknown> => Promise.allSettled(startsInProgress);
+
 /** Starts a component that outlives this process. A node with real containers runs in its own Linux namespaces. */
-export async function startComponent(layout: Layout, component: string): Promise<void> {
+export function startComponent(layout: Layout, component: string): Promise<void> {
+  const start = launch(layout, component).finally(() => startsInProgress.delete(start));
+  startsInProgress.add(start);
+  return start;
+}
+
+async function launch(layout: Layout, component: string): Promise<void> {
   if (component === routerName) return ensureRouter(layout);
   const node = layout.nodes.find(({ name }) => name === component);
   if (node !== undefined) keepKubeletConfiguration(layout, node);

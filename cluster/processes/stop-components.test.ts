@@ -5,7 +5,8 @@ import t, { type Test } from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
-import { noteEnd, noteStart } from './processes.ts';
+import { noteEnd, noteStart, runningComponents } from './processes.ts';
+import { startComponent } from './real-nodes.ts';
 import { stopComponents } from './stop-components.ts';
 
 /** As in a real component, the first SIGTERM begins a graceful stop, and a second one ends the process at once. */
@@ -37,4 +38,13 @@ void t.test('stopComponents lets a component finish the graceful stop that an ea
   });
   await stopComponents(layout, ['replica-1'], 600_000);
   t.strictSame(await exit, [0, null]);
+});
+
+void t.test('stopComponents also stops a node whose start is still in progress', async (t) => {
+  const dataDir = t.testdir({ 'node.cjs': 'setTimeout(() => {}, 60_000)' });
+  const saved = saveState({ ...parseClusterConfig('nodes: {runtime: simulated}', 'c'), dataDir });
+  const layout = { ...saved, programs: { 'node-1': `${dataDir}/node.cjs` } };
+  await Promise.all([startComponent(layout, 'node-1'), stopComponents(layout, ['node-1'])]);
+  t.strictSame(runningComponents(layout), []);
+  await stopComponents(layout, ['node-1']);
 });

@@ -19,7 +19,7 @@ import {
   stateOf,
   untilGone,
 } from './processes.ts';
-import { namespacesOf } from './real-nodes.ts';
+import { namespacesOf, untilStartsSettle } from './real-nodes.ts';
 
 const defaultGraceMs = 10_000;
 
@@ -33,6 +33,7 @@ export async function stopComponents(
   components: readonly string[],
   graceMs = defaultGraceMs,
 ): Promise<void> {
+  await untilStartsSettle();
   const namespaces = namespacesOf(layout);
   // resume first, because paused containers cannot exit
   const paused = components.filter((name) => namespaces.initOf(name).pid !== undefined && isPaused(layout, name));
