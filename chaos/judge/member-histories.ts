@@ -57,10 +57,11 @@ async function stateOf(client: StoreClient): Promise<MemberState> {
 
 /** Reads one member's watch events for the load generator's keys, from revision `from` to revision `until`. */
 function historyOf(client: StoreClient, from: number, until: number): Promise<Event[]> {
-  return new Promise((resolve, reject) => {
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<Event[]>((resolve, reject) => {
     const found: Event[] = [];
     const request = { key: prefix, rangeEnd: prefixEnd, startRevision: from };
-    const timer = setTimeout(() => open.cancel(), readMs);
+    timer = setTimeout(() => open.cancel(), readMs);
     const open = openWatch(
       client,
       request,
@@ -68,14 +69,13 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
         if (kind === 'canceled') reject(new Error(reason ?? 'cancelled'));
         for (const event of events) found.push(event);
         if ((found.at(-1)?.kv.modRevision ?? 0) < until) return;
-        clearTimeout(timer);
         open.cancel();
         resolve(found);
       },
       (reason) =>
         reject(new Error(`the watch ended at revision ${found.at(-1)?.kv.modRevision ?? 0} of ${until}: ${reason}`)),
     );
-  });
+  }).finally(() => clearTimeout(timer));
 }
 
 const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
