@@ -52,7 +52,7 @@ export const watch = <T extends KubeObject>(
   },
 });
 
-/** Returns `default/web` for `default/web-3`: the key of the StatefulSet or CronJob that may need this name. */
+/** Returns `default/web` for `default/web-3`. A StatefulSet or CronJob `web` may be waiting until that name is free. */
 export const keyBeforeNumber = (object: KubeObject): string | undefined => /^(.*)-\d+$/.exec(keyOf(object))?.[1];
 
 /** Returns a `when` filter that ignores updates in which the result of `partOf` has not changed. */
