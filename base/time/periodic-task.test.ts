@@ -11,14 +11,16 @@ void t.test('rounds never overlap, continue after a failure, and end with stop',
     const clock = new TestClock();
     const open: (() => void)[] = [];
     const round = () => new Promise<void>((done, fail) => open.push(random.below(2) ? done : () => fail(new Error())));
-    const task = new PeriodicTask({ clock, log: silentLog, periodMs: 10, what: 'work' }, round).schedule();
-    const steps = [() => void task.now(), () => clock.advance(10), () => open.pop()?.()];
+    const task = new PeriodicTask({ clock, log: silentLog, periodMs: 10, what: 'work' }, round);
+    const start = () => void task.start().catch(() => {});
+    const steps = [start, () => void task.now(), () => clock.advance(10), () => open.pop()?.()];
     let openMax = 0;
     for (let i = 0; i < 50; i++) {
-      steps[random.below(3)]!();
+      steps[random.below(4)]!();
       await setImmediate();
       openMax = Math.max(openMax, open.length);
     }
+    task.schedule();
     clock.advance(10);
     const stopped = task.stop();
     open.pop()!();

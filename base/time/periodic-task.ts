@@ -34,6 +34,7 @@ export class PeriodicTask {
 
   /** Runs the first round, and then starts the timer. Throws if that round fails, so the caller can retry. */
   async start(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
     if (this.#isStopped || this.#cancel !== undefined) return;
     const first = this.#round();
     await this.#track(first.catch(() => {}));
@@ -41,7 +42,7 @@ export class PeriodicTask {
     this.schedule();
   }
 
-  /** Runs a round at once, or after the current one. Callers that wait for the same round share the next one. */
+  /** Runs a round at once, or after the current one. All calls during one round cause a single further round. */
   async now(): Promise<void> {
     await this.#running;
     if (!this.#isStopped) await this.#run();
