@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import pLimit from 'p-limit';
 import { makeFolderSync } from '../base/files/make-folder.ts';
-import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
+import { advanceWallClock, wallClockAheadMs, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
@@ -48,16 +48,16 @@ const leaderWithinMs = 30_000;
 const pollMs = 20;
 /** Each `apply` opens its own connection. Hundreds of TLS handshakes at once would time out on a busy machine. */
 const applying = pLimit(8);
-/** Restores run one at a time. Each writes only what differs from its snapshot, so two at once would mix them. */
+/** Restores run one at a time. Each writes only differences, so two at once would leave a mix of both snapshots. */
 const restoring = pLimit(1);
-/** One `advanceClock` call may add at most 1000 years, because RFC 3339 years have only four digits. */
+/** The limit for all `advanceClock` calls together. It keeps dates far below the year 9999, where RFC 3339 ends. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
 const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
 
 const alreadyRunningText = (dataDir: string): string =>
-  `the cluster in ${dataDir} is already running. Its processes keep their flags and controllers, ` +
-  'partition() does not affect them, and stop() ends them for all users';
+  `the cluster in ${dataDir} is already running. The options flags and controllers do not apply to it, ` +
+  'partition() does not affect it, and stop() stops it even if other programs use it';
 
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
   const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;
@@ -170,7 +170,8 @@ class HostedCluster implements HostCalls {
     const ms = typeof duration === 'string' ? ownDurationMs(duration) : undefined;
     const given = JSON.stringify(duration);
     if (ms === undefined) throw new UserError(`${given} is not a duration such as 90s, 1h30m or 720h`);
-    if (ms > advanceMsMax) throw new UserError(`${given} is too long: the clock advances by at most 1000 years`);
+    if (wallClockAheadMs() + ms > advanceMsMax)
+      throw new UserError(`${given} is too long: the clock advances by at most 1000 years`);
     advanceWallClock(ms);
     return Promise.resolve();
   }
@@ -329,7 +330,8 @@ export function hostCluster(readFlags: FlagReader, checkFlagNames: FlagChecker):
     void answerTo(cluster, request).then((answer) => process.connected && process.send?.(answer));
   });
   return new Promise(() => {
-    const end = (): void => void cluster.end().finally(() => process.exit(0));
+    let ending: Promise<void> | undefined;
+    const end = (): void => void (ending ??= cluster.end().then(() => process.exit(0)));
     process.once('disconnect', end);
     for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, end);
   });

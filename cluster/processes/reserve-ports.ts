@@ -10,14 +10,16 @@ const firstPort = 20_000;
 const blockPorts = 100;
 const blocks = 120;
 const triesMax = 1000;
-/** the number of reserved blocks to try, because other programs may use ports inside a block */
+/** How many blocks to try. A reservation holds only a block's last port, so other programs may use the rest. */
 const blockTriesMax = 50;
 
 /** Listens on the port until this process exits. Resolves with false if the port is already in use. */
 const holdPort = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
+  new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
-    server.once('error', () => resolve(false));
+    server.once('error', (error: NodeJS.ErrnoException) =>
+      error.code === 'EADDRINUSE' ? resolve(false) : reject(error),
+    );
     server.listen(port, '127.0.0.1', () => resolve(true));
     server.unref();
   });
