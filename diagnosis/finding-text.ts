@@ -73,7 +73,7 @@ function findingText(finding: Finding, alike: readonly Finding[], nowMs: number,
 }
 
 function causeKeyOf({ severity, kind, namespace, name, what, why, advice, field, isCauseKnown, log }: Finding): string {
-  // the API server's refusal of a pod quotes the generated name
+  // remove generated pod names from the API server's error, so that findings with the same cause get the same key
   const reason = why.replaceAll(/"[^"]*"/g, (quoted) => (quoted.startsWith(`"${name}-`) ? '' : quoted));
   return [severity, kind, namespace, what, reason, advice, field, isCauseKnown && log === undefined ? '' : name].join(
     '\n',

@@ -3,7 +3,7 @@
  *
  *     containers: [{name: a, image: 1}, {name: b}]        live
  *     containers: [{name: b, $patch: delete}, {name: c}]  patch
- *     containers: [{name: c}, {name: a, image: 1}]        result: patch items first, unless $setElementOrder is set
+ *     containers: [{name: c}, {name: a, image: 1}]        result: a new item goes before untouched ones
  *
  * Directives: `$patch: replace|delete` in maps and list items, `$retainKeys`, `$setElementOrder/<list>`,
  * `$deleteFromPrimitiveList/<list>`. Rules and messages are those of apimachinery's strategicpatch package.

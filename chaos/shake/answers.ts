@@ -51,7 +51,7 @@ function execAnswerOf(item: YamlValue, fromStep: number): ExecAnswer {
 
 function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
   const { pod, port, method, path, status, body } = item.fields(['pod', 'port', 'method', 'path', 'status', 'body']);
-  if (path !== undefined && !/^[/*][^?]*$/.test(path.text())) path.refuse('must begin with / and have no query');
+  if (path !== undefined && !/^[/*][^?]*$/.test(path.text())) path.refuse('must begin with / or *, and have no query');
   return {
     fromStep,
     pod: globOf(pod),

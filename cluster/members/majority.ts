@@ -22,7 +22,8 @@ export function missingMajority(layout: Layout): string | undefined {
     .filter((name) => !paused.includes(name))
     .map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
   const advice = [...paused.map(pausedText), ...(places.length > 0 ? [`Start ${places.join(', ')}`] : [])];
-  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. ${advice.join('. ')}`;
+  const need = hasOwnStore(layout.config) ? ', and the store needs a majority' : '';
+  return `only ${members.length - idle.length} of ${members.length} replicas are running${need}. ${advice.join('. ')}`;
 }
 
 /**
@@ -43,8 +44,10 @@ export function restartObstacle(
   if (others.length === voters.length || isQuorum(others)) return undefined;
   const down = others.filter((name) => !healthy.includes(name));
   const why =
-    down.length > 0 ? `${down.join(', ')} is not healthy` : `the cluster has ${counted(voters.length, 'replica')}`;
-  return `a restart of ${component} would cost the majority, because ${why}`;
+    down.length > 0
+      ? `${down.join(', ')} ${down.length > 1 ? 'are' : 'is'} not healthy`
+      : `the cluster has ${counted(voters.length, 'replica')}`;
+  return `a restart of ${component} would leave too few replicas running, because ${why}`;
 }
 
 export const outageAdvice = (voters: readonly string[]): string =>

@@ -295,7 +295,10 @@ void t.test('planUpgrade names a paused component as the commands do', async (t)
 
 void t.test('planUpgrade refuses a restart that would cost the majority', (t) => {
   const two = except('replica-3');
-  t.throws(() => upgradeOf(two, two), /restart of replica-2 would cost the majority, because replica-3 is not healthy/);
+  t.throws(
+    () => upgradeOf(two, two),
+    /restart of replica-2 would leave too few replicas running, because replica-3 is not healthy/,
+  );
   t.throws(() => upgradeOf(first, first, false, sized(1)), /because the cluster has 1 replica. .*--allow-outage/);
   t.equal(upgradeOf(two, two, true).length, 4);
   t.equal(upgradeOf(two, two, false, onEtcd(3)).length, 4, 'one replica is enough on an external etcd');

@@ -89,7 +89,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     // run a copy of the Node.js binary, so that `kuorum upgrade` sees a different installation
     const upgrade = 'mkdir -p next; cp -nL bin/node next/; PATH=~/next:$PATH kuorum upgrade';
     await c.ok('kuorum stop replica-5');
-    t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
+    t.match((await b.run(upgrade)).stderr, /too few replicas running, because replica-5 is not healthy/);
     await c.ok('kuorum start replica-5');
     t.match(await b.ok(upgrade), /replica-4 +restarted.*\n.*link +restarted.*\n.*balancer +restarted/);
     const outputs = await Promise.all([a, c, d].map((machine) => machine.ok(upgrade)));

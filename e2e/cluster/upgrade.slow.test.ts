@@ -53,7 +53,10 @@ else {
     const status = await cluster.status();
     const follower = status.replicas.find(({ role }) => role === 'follower')?.name ?? '';
     await old('stop', follower);
-    t.match(await cluster.tryRun('upgrade'), { code: 1, stderr: /Nothing was changed: .* would cost the majority/ });
+    t.match(await cluster.tryRun('upgrade'), {
+      code: 1,
+      stderr: /Nothing was changed: .* would leave too few replicas running/,
+    });
     await old('start', follower);
 
     const writer = countingWriter(cluster.kubeconfig, 'counter', 1000);

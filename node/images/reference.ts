@@ -20,7 +20,7 @@ function invalid(reference: string, reason: string): ImageError {
   return new ImageError('invalid', `not an image name: ${JSON.stringify(reference.slice(0, 300))} ${reason}`);
 }
 
-/** Parses an image name. Accepts and refuses the same names as Docker and containerd. */
+/** Parses an image name. Follows the grammar of Docker and containerd, but accepts only sha256 digests. */
 export function parseReference(reference: string): ImageReference {
   const at = reference.indexOf('@');
   const digest = at < 0 ? undefined : reference.slice(at + 1);

@@ -34,7 +34,7 @@ function nativeModuleText(error: NodeJS.ErrnoException): string | undefined {
   const text = `${error.code ?? ''} ${error.message}`;
   const name = nativeModules.find((module) => text.includes(module));
   if (error.code === 'MODULE_NOT_FOUND' && name !== undefined) {
-    return `the package ${name} is missing. Install Kuorum again without --omit`;
+    return `the package ${name} is missing. Install Kuorum again, without npm's option --omit`;
   }
   if (!nativeFault.test(text)) return undefined;
   return (

@@ -51,8 +51,8 @@ const rateOf = (state: ZoneState, nodes: number, rate: number): number =>
   state !== 'partial' ? rate : nodes > largeZoneNodes ? secondaryRate : 0;
 
 /**
- * Limits evictions. They slow down in a zone with many unready nodes. They stop if all nodes of all zones are unready,
- * because the likely cause is then this controller's own network connection.
+ * Limits evictions. If many nodes of a zone are unready, evictions there stop, or slow down in a large zone. They also
+ * stop if all nodes of all zones are unready, because the likely cause is then this controller's network connection.
  */
 export function planEvictions(input: EvictionInput): EvictionPlan {
   const zones = grouped(input.nodes, zoneOf);

@@ -3,7 +3,7 @@ import type { KubeletSettings, PriorityGrace } from '../configuration/fields.ts'
 
 export interface ShutdownStep {
   readonly pods: readonly Pod[];
-  /** the grace period of this step's pods. The next step waits until they have stopped */
+  /** the grace period of this step's pods. The next step begins when they have stopped, or soon after this period */
   readonly graceMs: number;
 }
 
