@@ -1,5 +1,6 @@
 import http2 from 'node:http2';
 import { connect } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
@@ -27,6 +28,18 @@ for (const [name, serve] of [
     t.teardown(() => session.destroy());
     const settings = await new Promise<http2.Settings>((resolve) => session.once('remoteSettings', resolve));
     t.equal(settings.maxConcurrentStreams, 3);
+  });
+
+  void t.test(`${name}: an HTTP/1.1 request gets its answer wherever its first line is split`, async (t) => {
+    const port = await start(t, {});
+    const request = 'PATCH /none HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n';
+    for (let at = 1; at <= 'PATCH /'.length; at++) {
+      const socket = connect({ port, host: '127.0.0.1', noDelay: true });
+      await new Promise((sent) => socket.write(request.slice(0, at), sent));
+      await setTimeout(20);
+      socket.write(request.slice(at));
+      t.match(String(Buffer.concat(await socket.toArray())), /^HTTP\/1\.1 \d{3} /, `after ${at} bytes`);
+    }
   });
 
   void t.test(

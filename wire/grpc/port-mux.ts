@@ -156,12 +156,12 @@ export class PortMux {
     let first: Buffer = Buffer.alloc(0);
     const listen = (chunk: Buffer): void => {
       first = first.length === 0 ? chunk : Buffer.concat([first, chunk]);
-      const http1 = http1Request.test(first.toString('latin1', 0, methodBytesMax));
-      if (!http1 && isPartialPreface(first)) return;
+      const start = first.toString('latin1', 0, methodBytesMax);
+      if (partialMethod.test(start) || isPartialPreface(first)) return;
       decided();
       socket.off('close', decided).off('data', listen);
       socket.pause();
-      if (http1) this.#http1.take(socket, first);
+      if (http1Request.test(start)) this.#http1.take(socket, first);
       else this.#takeHttp2(socket, first);
     };
     socket.on('data', listen);
@@ -186,6 +186,7 @@ const added = ({ receivedBytes, sentBytes }: Traffic, { bytesRead, bytesWritten 
 });
 
 const http1Request = /^[A-Z]{3,7} \//;
+const partialMethod = /^[A-Z]{1,7} ?$/;
 const methodBytesMax = 10;
 /** RFC 9113, section 3.4: a client sends the preface and a SETTINGS frame without waiting for the server */
 const http2GreetingBytes = preface.length + 9;
