@@ -57,7 +57,7 @@ export class CustomKind {
   readonly #options: CustomKindOptions;
   /** the CEL rules; compiled on the first write, because many CRDs never have any objects */
   #rules: { readonly run: RuleRunner | undefined } | undefined;
-  /** found on the first read. Few schemas embed resources, and the others save a walk over each object */
+  /** true if the schema has embedded resources; computed on first use. If false, reads need not search for them */
   #embeds: boolean | undefined;
 
   constructor(options: CustomKindOptions) {

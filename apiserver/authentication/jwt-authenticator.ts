@@ -67,7 +67,7 @@ export class JwtAuthenticator implements TokenAuthenticator {
       requiredClaims: ['exp'],
     });
     if ((claims.exp ?? 0) * 1000 < nowMs) throw new Error('oidc: token is expired');
-    listOf(claims.aud, 'claim "aud"'); // jose checks only the item that matches
+    listOf(claims.aud, 'claim "aud"'); // throws if an audience is not a string, which jose does not check
     return this.#userOf(claims);
   }
 

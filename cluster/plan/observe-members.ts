@@ -33,7 +33,7 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Remote
 
 /**
  * Asks the store for its members, and each replica for its status. The store must have a quorum. The table of machines
- * comes from the local state, or from the store if `readTable` is given (by the link process).
+ * comes from the local state, unless `readTable` is given, which reads it from the store.
  */
 export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
   const listed = await new StoreAdmin(given).list();

@@ -147,7 +147,7 @@ export function preemptionCandidates(
 export function leastHarmful({ found, message }: Candidates): Preemption | NoPreemption {
   let best: { candidate: Candidate; costs: number[] } | undefined;
   for (const candidate of found) {
-    // a node that only an extender refuses has no victims, unless the extender names some
+    // no victims: the pod passes our filters on this node, but an extender refused it and named no pods to evict
     if (candidate.victims.length === 0) continue;
     const costs = costsOf(candidate);
     if (best === undefined || isCheaper(costs, best.costs)) best = { candidate, costs };

@@ -136,8 +136,9 @@ export class DashboardServer {
   async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', () => socket.destroy());
     const offered = offeredWebSocketProtocols(request.headers);
-    const refusal = socketRefusal(request.headers, this.#port);
-    if (refusal !== undefined || offered === undefined || this.#tabs.size >= tabsMax) {
+    const refusal =
+      this.#tabs.size >= tabsMax ? `${tabsMax} tabs are open already` : socketRefusal(request.headers, this.#port);
+    if (refusal !== undefined || offered === undefined) {
       socket.end(`HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n${refusal ?? ''}\n`);
       return;
     }

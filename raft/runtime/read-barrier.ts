@@ -143,7 +143,10 @@ export class ReadBarrier {
     const error =
       this.#host.leader() === ''
         ? new RaftUnavailableError('no-leader', 'no leader: a linearizable read is not possible now')
-        : new RaftUnavailableError('timeout', `the read was not confirmed in time by leader ${this.#host.leader()}`);
+        : new RaftUnavailableError(
+            'timeout',
+            `leader ${this.#host.leader()} did not confirm the read in time, or this member lags`,
+          );
     for (const waiter of late) waiter.reject(error);
     return waiters.filter(({ deadlineMs }) => deadlineMs > nowMs);
   }

@@ -74,7 +74,7 @@ const patched = (object: KubeObject, operations: readonly Record<string, unknown
 
 /**
  * Returns the object after one mutation, in the API version that the policy sees. It has no side effects. Throws 500 if
- * the result of a JSON patch does not fit the kind, because Kubernetes then fails whatever the `failurePolicy` is.
+ * the result of a JSON patch does not fit the kind. As in Kubernetes, `failurePolicy: Ignore` does not apply then.
  */
 export const mutateOnce = (
   program: MutatingProgram,

@@ -21,7 +21,7 @@ export interface ServiceAddressesOptions extends NodePortsOptions {
   readonly ranges: ServiceRanges;
   /** the watch cache of IPAddresses, some of which may belong to no Service */
   readonly addresses: WatchCache;
-  /** resolves when both caches have all acknowledged writes */
+  /** resolves when both caches contain every write that the store has acknowledged */
   catchUp(): Promise<unknown>;
 }
 
@@ -79,7 +79,7 @@ export class ServiceAddresses implements Allocator {
     return `${this.#options.prefix}ipaddresses/${canonical(ip)}`;
   }
 
-  /** Returns the IPs of the cached Services. An IP lacks its key for a moment after a user deletes the IPAddress. */
+  /** Returns the IPs of the cached Services. A Service keeps its IP even if a user deletes the IPAddress object. */
   #usedIps(): Set<string> {
     const { services } = this.#options;
     const used = new Set<string>();

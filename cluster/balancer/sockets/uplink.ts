@@ -9,7 +9,7 @@ import { namespacesOf } from '../../processes/real-nodes.ts';
 import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 
 const checkMs = 2000;
-/** After this many failures, the next try waits for `pauseMs`. pasta fails while the machine has no network. */
+/** After this many failures, wait `pauseMs` before the next try. The cause may last, as on an offline machine. */
 const failuresMax = 3;
 const pauseMs = 300_000;
 /** If pasta or slirp4netns has run this long, it is known to work, so its exit does not count toward `failuresMax`. */
