@@ -5,57 +5,49 @@
 import { isObject } from '../../base/json-object.ts';
 import { invalid, notSupported, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
-import type { Feature, Features } from '../schema/features.ts';
+import { isOff, type Features } from '../schema/features.ts';
+import { schemaOf, structOf, typeNode, type TypeNode } from '../schema/schema.ts';
 import type { HorizontalPodAutoscaler } from '../types/autoscaling-v2.ts';
 import type { Kind } from './kind.ts';
 
-/** A row of `dropped` with this kind applies to all kinds with a pod spec, and its path is relative to that spec. */
-const podSpec = 'PodSpec';
-
 type Kinded = Pick<Kind, 'info' | 'podSpecOf'>;
+type Visit = (gate: string, holder: Record<string, unknown>, field: string) => void;
 
-/** The fields of each feature, by kind. `[]` stands for every item of a list. */
-const dropped: readonly (readonly [feature: Feature, kind: string, path: string])[] = [
-  ['ClusterTrustBundleProjection', podSpec, 'volumes.[].projected.sources.[].clusterTrustBundle'],
-  ['CoordinatedLeaderElection', 'Lease', 'spec.preferredHolder'],
-  ['CoordinatedLeaderElection', 'Lease', 'spec.strategy'],
-  ['DRAPartitionableDevicesType', 'ResourcePoolStatusRequest', 'spec.defaultPartitionTypeAttribute'],
-  ['DRAPartitionableDevicesType', 'ResourceSlice', 'spec.partitionTypeAttribute'],
-  ['GenericWorkload', podSpec, 'schedulingGroup'],
-  ['MaxUnavailableStatefulSet', 'StatefulSet', 'spec.updateStrategy.rollingUpdate.maxUnavailable'],
-  ['PodCertificateRequest', podSpec, 'volumes.[].projected.sources.[].podCertificate'],
-  ['VolumeLimitScaling', 'CSIDriver', 'spec.preventPodSchedulingIfMissing'],
-];
+/** Visits each field below `value` that is set and has a feature gate in the type table. */
+function visitGated(value: unknown, node: TypeNode, visit: Visit): void {
+  if (node.kind === 'list' || node.kind === 'map') {
+    for (const item of Object.values(value ?? {})) visitGated(item, node.element, visit);
+  } else if (node.kind === 'struct' && isObject(value)) {
+    const { fields } = structOf(node.name);
+    for (const name of Object.keys(value)) {
+      const field = fields.get(name);
+      if (field === undefined || value[name] === undefined) continue;
+      if (field.fact.featureGate !== undefined) visit(field.fact.featureGate, value, name);
+      if (typeof value[name] === 'object') visitGated(value[name], field.node, visit);
+    }
+  }
+}
 
-/** The values at a path. */
-const valuesAt = (value: unknown, steps: readonly string[]): unknown[] =>
-  steps.reduce<unknown[]>(
-    (values, step) =>
-      values.flatMap((each) => {
-        if (step === '[]') return Array.isArray(each) ? each : [];
-        return isObject(each) && each[step] !== undefined ? [each[step]] : [];
-      }),
-    [value],
-  );
-
-function dropField(object: unknown, old: unknown, path: string): void {
-  const steps = path.split('.');
-  if (valuesAt(old, steps).length > 0) return;
-  const field = steps.pop() ?? '';
-  for (const holder of valuesAt(object, steps)) if (isObject(holder)) delete holder[field];
+function gatesOf(object: KubeObject | undefined, node: TypeNode): Set<string> {
+  const gates = new Set<string>();
+  visitGated(object, node, (gate) => gates.add(gate));
+  return gates;
 }
 
 export function dropDisabledFields(
-  { info, podSpecOf }: Kinded,
+  { info }: Kinded,
   object: KubeObject,
   old: KubeObject | undefined,
   features: Features,
 ): void {
-  for (const [feature, kind, path] of dropped) {
-    if (features.has(feature)) continue;
-    if (kind === info.kind) dropField(object, old, path);
-    else if (kind === podSpec) dropField(podSpecOf?.(object), old && podSpecOf?.(old), path);
-  }
+  if (schemaOf(info) === undefined) return;
+  const node = typeNode(info.typeName);
+  let inUse: Set<string> | undefined;
+  visitGated(object, node, (gate, holder, field) => {
+    if (!isOff(gate, features)) return;
+    inUse ??= gatesOf(old, node);
+    if (!inUse.has(gate)) delete holder[field];
+  });
 }
 
 /** The path of the pod spec in error messages, by kind. */
@@ -76,7 +68,7 @@ export function validateFeatures(
   features: Features,
 ): FieldError[] {
   const errors: FieldError[] = [];
-  if (!features.has('HPAScaleToZero') && info.kind === 'HorizontalPodAutoscaler') {
+  if (!features.has('HPAScaleToZero') && info.group === 'autoscaling') {
     const why = 'must be greater than or equal to 1';
     if (minReplicasOf(object) === 0 && minReplicasOf(old) !== 0) errors.push(invalid('spec.minReplicas', 0, why));
   }

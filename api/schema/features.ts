@@ -34,6 +34,24 @@ export type Features = ReadonlySet<Feature>;
 const all = Object.keys(since) as Feature[];
 export const isFeature = (name: string): name is Feature => Object.hasOwn(since, name);
 
+/** Gates of fields in the type table that are off in Kubernetes, and that this server cannot turn on. */
+const alwaysOff = new Set(
+  (
+    'AtomicWriteVolumeUserFields CSIVolumeHealth CompositePodGroup DRADerivedAttributes DRADeviceCompatibilityGroups ' +
+    'DRAListTypeAttributes DRANodeAllocatableResources DRAOptionalNodeOperations DRAWorkloadResourceClaims ' +
+    'EmptyDirVolumeMode EvictionRequestAPI GRPCContainerProbeTLS H2CContainerProbe ' +
+    'InPlacePodVerticalScalingSchedulerPreemption PodGroupPreemptionPolicy TopologyAwareWorkloadScheduling ' +
+    'VolumeBindMountOptions WorkloadWithJob'
+  ).split(' '),
+);
+
+/** True if a gate that the type table names is off. */
+export function isOff(gate: string, features: Features): boolean {
+  // the type table has another name for this gate
+  if (gate === 'PodCertificateProjection') return !features.has('PodCertificateRequest');
+  return isFeature(gate) ? !features.has(gate) : alwaysOff.has(gate);
+}
+
 export interface FeatureChoice {
   /** --emulated-version: the minor version of Kubernetes whose API to serve; default the newest */
   readonly emulatedMinor?: ServedMinor;

@@ -14,6 +14,8 @@ export interface FieldFact {
   required?: boolean;
   /** JSON text of the default declared on the type */
   default?: string;
+  /** the Kubernetes feature gate that the field needs */
+  featureGate?: string;
   patchStrategy?: string;
   patchMergeKey?: string;
   listType?: 'atomic' | 'set' | 'map';

@@ -15,6 +15,7 @@ import { customGroup } from './cases/custom-cases.ts';
 import { definitionGroup } from './cases/definition-cases.ts';
 import { deviceGroup } from './cases/device-cases.ts';
 import { gangGroup } from './cases/gang-cases.ts';
+import { gatedFieldGroup } from './cases/gated-field-cases.ts';
 import { deletionGroup, serviceChangeGroup } from './cases/lifecycle-cases.ts';
 import { limitGroup } from './cases/limit-cases.ts';
 import { networkingGroup } from './cases/networking-cases.ts';
@@ -56,6 +57,7 @@ export const allGroups: readonly KindGroup[] = [
   registrationGroup,
   deviceGroup,
   podGroup,
+  gatedFieldGroup,
   policyGroup,
   autoscalingGroup,
   coreGroup,

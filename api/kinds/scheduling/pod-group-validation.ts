@@ -2,12 +2,7 @@
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldImmutable } from '../../meta/object-meta.ts';
-import type {
-  DisruptionMode,
-  PodGroupSchedulingPolicy,
-  PodGroupSpec,
-  PodGroupTemplate,
-} from '../../types/scheduling-v1beta1.ts';
+import type { DisruptionMode, PodGroupSchedulingPolicy, PodGroupSpec } from '../../types/scheduling-v1beta1.ts';
 import { dnsSubdomain } from '../../validation/field-checks.ts';
 
 const priorityMax = 1_000_000_000;
@@ -77,16 +72,3 @@ export const validateGroup = (group: Group, old: Group | undefined, path: string
     priority > priorityMax ? [invalid(at, priority, `must be less than or equal to ${priorityMax}`)] : [],
   ),
 ];
-
-/** PodGroup fields whose feature gates are off by default in Kubernetes 1.37. */
-const offInGroups = [
-  'parentCompositePodGroupName',
-  'schedulingConstraints',
-  'resourceClaims',
-  'preemptionPolicy',
-] as const;
-
-/** Removes the fields whose feature gates are off, unless the stored group already sets them. */
-export function dropDisabled<T extends PodGroupSpec | PodGroupTemplate>(group: T, old: T | undefined): void {
-  for (const field of offInGroups as readonly (keyof T)[]) if (old?.[field] === undefined) delete group[field];
-}

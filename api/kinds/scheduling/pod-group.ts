@@ -7,7 +7,7 @@ import type { PodGroup, WorkloadReference } from '../../types/scheduling-v1beta1
 import { validateConditions } from '../../validation/conditions.ts';
 import { dnsLabel, dnsSubdomain, requiredText } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
-import { dropDisabled, validateFixed, validateGroup } from './pod-group-validation.ts';
+import { validateFixed, validateGroup } from './pod-group-validation.ts';
 
 const validateReference = ({ workloadName, templateName }: WorkloadReference, path: string): FieldError[] => [
   ...(workloadName ? dnsSubdomain(`${path}.workloadName`, workloadName) : requiredText(`${path}.workloadName`, '')),
@@ -38,13 +38,8 @@ export const podGroup = kind<PodGroup>({
   validateStatusUpdate: (group) => validateConditions(group.status?.conditions, 'status.conditions'),
   prepareForCreate(object) {
     object.status = {};
-    dropDisabled(object.spec, undefined);
   },
-  prepareForUpdate: (object, old) => dropDisabled(object.spec, old.spec),
-  prepareForStatusUpdate(object, old) {
-    keepMetadata(object, old);
-    if (old.spec.resourceClaims === undefined) delete object.status?.resourceClaimStatuses;
-  },
+  prepareForStatusUpdate: keepMetadata,
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
   columns: {
     cells: (object, nowMs) => [

@@ -5,7 +5,7 @@ import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodGroupTemplate, TypedLocalObjectReference, Workload } from '../../types/scheduling-v1beta1.ts';
 import { dnsLabel, dnsSubdomain, each, pathSegment, requiredText } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
-import { dropDisabled, validateFixed, validateGroup, validateUnion } from './pod-group-validation.ts';
+import { validateFixed, validateGroup, validateUnion } from './pod-group-validation.ts';
 
 const templatesMax = 8;
 
@@ -65,13 +65,6 @@ const validateSpec = (workload: Workload, old?: Workload): FieldError[] => [
   ...validateTemplates(workload, old),
 ];
 
-function prepare({ spec }: Workload, old?: Workload): void {
-  if (old?.spec.compositePodGroupTemplates === undefined) delete spec.compositePodGroupTemplates;
-  for (const template of spec.podGroupTemplates ?? []) {
-    dropDisabled(template, templateNamed(old?.spec.podGroupTemplates ?? [], template.name));
-  }
-}
-
 export const workload = kind<Workload>({
   group: 'scheduling.k8s.io',
   version: 'v1beta1',
@@ -79,7 +72,5 @@ export const workload = kind<Workload>({
   unconditionalUpdate: false,
   validate: (object) => [...validateObjectMeta(object.metadata, true, nameIsDnsSubdomain), ...validateSpec(object)],
   validateUpdate: validateSpec,
-  prepareForCreate: (object) => prepare(object),
-  prepareForUpdate: (object, old) => prepare(object, old),
   columns: { cells: (object, nowMs) => [nameOf(object), age(object, nowMs)] },
 });
