@@ -2,7 +2,7 @@
 import { duplicate, forbidden, invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import { validateIp } from '../meta/ip.ts';
 import { validateLabels } from '../meta/labels.ts';
-import { isDns1123Subdomain, isDns1123SubdomainWithUnderscore, isInRange } from '../meta/names.ts';
+import { isDns1123SubdomainWithUnderscore, isInRange } from '../meta/names.ts';
 import { validateAnnotations } from '../meta/object-meta.ts';
 import { containersOf } from '../pods/containers.ts';
 import type { PodSpec, PodTemplateSpec } from '../types/core-v1.ts';
@@ -182,11 +182,9 @@ export function validatePodSpec(spec: PodSpec, path: string, podName?: string, i
 }
 
 function validateClasses(spec: PodSpec, path: string): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const key of ['priorityClassName', 'runtimeClassName'] as const) {
-    const name = spec[key];
-    if (name) errors.push(...isDns1123Subdomain(name).map((m) => invalid(`${path}.${key}`, name, m)));
-  }
+  const { priorityClassName, runtimeClassName } = spec;
+  const errors = priorityClassName ? dnsSubdomain(`${path}.priorityClassName`, priorityClassName) : [];
+  if (runtimeClassName !== undefined) errors.push(...dnsSubdomain(`${path}.runtimeClassName`, runtimeClassName));
   errors.push(...oneOfIfSet(`${path}.preemptionPolicy`, spec.preemptionPolicy, ['PreemptLowerPriority', 'Never']));
   if (spec.overhead) errors.push(...validateResources({ limits: spec.overhead }, `${path}.overhead`));
   return [...errors, ...validateOs(spec, path)];

@@ -70,7 +70,7 @@ function validatePolicies(spec: StatefulSetSpec): FieldError[] {
 
 /** Returns the template to validate: with a volume for each claim template, and no `hostname` or `subdomain`. */
 function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
-  const claims = (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? '');
+  const claims = [...new Set(spec.volumeClaimTemplates?.map((claim) => claim.metadata?.name ?? ''))];
   const template = spec.template ?? {};
   if (template.spec === undefined) return template;
   const volumes: Volume[] = [

@@ -110,6 +110,9 @@ export const workloadGroup: KindGroup = {
     ...statefulSets.puts('statefulset', of('statefulset', statuses), 'status'),
     statefulSets.patch('statefulset scale', 'statefulset', { spec: { replicas: 5 } }, 'scale'),
     statefulSets.table('statefulsets as a table'),
+    ...statefulSets.creates(workload, {
+      'statefulset: a claim twice': { 'spec.volumeClaimTemplates': [claim, claim] },
+    }),
     daemonSets.create('daemonset', workload),
     ...daemonSets.creates(workload, {
       ...of('daemonset', {
@@ -180,6 +183,7 @@ export const workloadGroup: KindGroup = {
     templates.create('template', { template }),
     ...templates.creates({ template }, {
       'template: no containers': { 'template.spec.containers': [] },
+      'template: empty runtime class': { 'template.spec.runtimeClassName': '' },
       'template: ephemeral': { 'template.spec.ephemeralContainers': [{ name: 'e', image: 'i' }] },
     }), // prettier-ignore
     ...templates.puts('template', { 'template: image changes': { 'template.spec.containers.0.image': 'j' } }),
