@@ -28,6 +28,7 @@ export function validatePod(pod: Pod): FieldError[] {
     ...(spec.serviceAccountName ? [] : tokensWithoutAccount(spec)),
     ...each(spec.containers, 'spec.containers', imageWithoutSpace),
     ...each(spec.initContainers, 'spec.initContainers', imageWithoutSpace),
+    ...each(spec.ephemeralContainers, 'spec.ephemeralContainers', imageWithoutSpace),
   ];
 }
 

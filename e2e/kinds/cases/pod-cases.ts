@@ -323,6 +323,7 @@ export const podGroup: KindGroup = {
       'ephemeral with ports': {
         'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'f', image: 'i', ports: [{ containerPort: 1 }], resources: { limits: { cpu: '1' } } }],
       },
+      'ephemeral with a space before its image': { 'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'f', image: ' i' }] },
       'ephemeral with subPathExpr': { 'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'f', image: 'i', volumeMounts: [{ name: 'v', mountPath: '/x', subPathExpr: 'a' }] }] },
       'ephemeral of an unknown target': { 'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'f', image: 'i', targetContainerName: 'x' }] },
     }, 'ephemeralcontainers'), // prettier-ignore
