@@ -39,7 +39,11 @@ function planOf(schema: StructSchema, run: Defaulter<never> | undefined): Struct
       // a default of 0, '' or false matters only for a pointer field; other fields have that value anyway
       if (value !== undefined && (fact.pointer || Boolean(value))) declared.push({ name, value });
     }
-    if (innermost(node).kind === 'struct' || innermost(node).kind === 'quantity') nested.push({ name, node });
+    const { kind } = innermost(node);
+    // the capacities of devices are not resource lists, so they keep their precision
+    if (kind === 'struct' || (kind === 'quantity' && !schema.name.startsWith('io.k8s.api.resource.'))) {
+      nested.push({ name, node });
+    }
   }
   return { run, declared, nested };
 }

@@ -10,7 +10,7 @@ import {
   tooMany,
   type FieldError,
 } from '../../meta/field-error.ts';
-import { byteLength } from '../../meta/names.ts';
+import { byteLength, isLabelValue } from '../../meta/names.ts';
 import type {
   DeviceClaim,
   DeviceConstraint,
@@ -22,7 +22,7 @@ import type {
   OpaqueDeviceConfiguration,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, each, qualifiedName } from '../../validation/field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, named, qualifiedName } from '../../validation/field-checks.ts';
 import { validateFullName } from './partition-attribute.ts';
 
 export const requestsMax = 32;
@@ -80,7 +80,7 @@ export function validateDeviceToleration(toleration: DeviceToleration, path: str
     else errors.push(notSupported(`${path}.operator`, operator, ['Equal', 'Exists']));
   } else if (operator === 'Exists' && value !== '') {
     errors.push(invalid(`${path}.value`, value, 'must be empty for operator `Exists`'));
-  }
+  } else errors.push(...named(`${path}.value`, value, isLabelValue(value)));
   if (effect && !effects.includes(effect)) errors.push(notSupported(`${path}.effect`, effect, effects));
   return errors;
 }
@@ -149,14 +149,10 @@ export const validateRequestRefs = (
   );
 
 function validateConstraint(constraint: DeviceConstraint, path: string, names: ReadonlySet<string>): FieldError[] {
-  const { matchAttribute, distinctAttribute } = constraint;
   const errors = validateRequestRefs(constraint.requests, `${path}.requests`, names);
-  if (matchAttribute !== undefined) {
-    return [...errors, ...validateFullName(matchAttribute, `${path}.matchAttribute`)];
-  }
-  if (distinctAttribute !== undefined) {
-    return [...errors, ...validateFullName(distinctAttribute, `${path}.distinctAttribute`)];
-  }
+  const found = (['matchAttribute', 'distinctAttribute'] as const).filter((key) => constraint[key] !== undefined);
+  errors.push(...found.flatMap((key) => validateFullName(constraint[key] ?? '', `${path}.${key}`)));
+  if (found.length > 0) return errors;
   const why = 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set';
   return [...errors, required(path, why)];
 }

@@ -47,6 +47,11 @@ const claimCases = [
       [`${request}.exactly.allocationMode`]: 'All',
       [`${request}.exactly.count`]: 3,
     },
+    'claim with a bad second attribute': {
+      'spec.devices.constraints': [{ matchAttribute: 'd.io/a', distinctAttribute: 'b' }],
+    },
+    'claim tolerates a bad value': { [`${request}.exactly.tolerations`]: [{ key: 'k', value: 'a b' }] },
+    'claim asks for less than a thousandth': { [`${request}.exactly.capacity.requests.a`]: '100u' },
     'claim with a negative count': { [`${request}.exactly.count`]: -1 },
     'claim in an unknown mode': { [`${request}.exactly.allocationMode`]: 'Some' },
     'claim with an empty selector': { [`${request}.exactly.selectors`]: [{}] },
