@@ -41,6 +41,8 @@ export function dropDisabledFields(
   features: Features,
 ): void {
   if (schemaOf(info) === undefined) return;
+  // A stored Deployment may use a disabled feature. It would create ReplicaSets forever if they lost its fields.
+  if (object.metadata?.ownerReferences?.some(({ kind }) => kind === 'Deployment') && info.kind === 'ReplicaSet') return;
   const node = typeNode(info.typeName);
   let inUse: Set<string> | undefined;
   visitGated(object, node, (gate, holder, field) => {
