@@ -46,7 +46,8 @@ function withoutAllowed(
   return { ...(now?.claims && { claims: now.claims }), requests: list('requests'), limits: list('limits') };
 }
 
-const sameContainer = (now: Container, before: Container): boolean => {
+/** True if two containers, or the resources of two pods, differ at most in CPU and memory. */
+const isOnlyResized = (now: Pick<Container, 'resources'>, before: Pick<Container, 'resources'>): boolean => {
   const settled = { ...now, resources: withoutAllowed(now.resources, before.resources) };
   return semanticEqual(settled, { ...before, resources: { requests: {}, limits: {}, ...before.resources } });
 };
@@ -62,13 +63,13 @@ function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
     errors.push(...validateRemoved(spec.containers[i], before, `spec.containers[${i}].resources`));
   }
   for (const [i, now] of spec.containers.entries()) {
-    if (!sameContainer(now, old.containers[i] as Container)) errors.push(forbidden('spec', onlyCpuAndMemory));
+    if (!isOnlyResized(now, old.containers[i] as Container)) errors.push(forbidden('spec', onlyCpuAndMemory));
   }
   for (const [i, now] of initNow.entries()) {
     const before = initBefore[i] as Container;
     if (semanticEqual(now, before)) continue;
     const refuse = (why: string): void => void errors.push(forbidden(`spec.initContainers[${i}]`, why));
-    if (!sameContainer(now, before)) refuse('only cpu and memory resources for init or sidecar containers are mutable');
+    if (!isOnlyResized(now, before)) refuse('only cpu and memory resources for init or sidecar containers are mutable');
     if (
       now.restartPolicy !== 'Always' &&
       now.resizePolicy?.some(({ restartPolicy }) => restartPolicy === 'RestartContainer')
@@ -100,6 +101,8 @@ export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
     for (const key of keys.filter((one) => lacks(spec.resources?.[one], old.resources?.[one]))) {
       errors.push(forbidden(`spec.resources.${key}`, `pod-level resource ${key} cannot be removed`));
     }
+    if (!isOnlyResized({ resources: spec.resources }, { resources: old.resources }))
+      errors.push(forbidden('spec', `${onlyCpuAndMemory} at pod-level`));
   }
   const order = validateOrder(spec, old);
   if (order.length > 0) return [...errors, ...order];

@@ -336,6 +336,11 @@ export const podGroup: KindGroup = {
         [`${c}.resources`]: { limits: { cpu: '2', memory: '1Gi' }, requests: { cpu: '2', memory: '1Gi' } },
       },
     }, 'resize'), // prettier-ignore
+    pods.create('pod with own limits', { spec: { resources: { limits: { cpu: '1', 'hugepages-2Mi': '2Mi' } }, containers: [{ name: 'c', image: 'i' }] } }), // prettier-ignore
+    ...pods.puts('pod with own limits', {
+      'resize of its huge pages': { 'spec.resources': { limits: { cpu: '1', 'hugepages-2Mi': '4Mi' }, requests: { cpu: '1', 'hugepages-2Mi': '4Mi' } } },
+      'resize of its cpu': { 'spec.resources.limits.cpu': '2', 'spec.resources.requests.cpu': '2' },
+    }, 'resize'), // prettier-ignore
     { ...pods.create('binding with an empty target', { metadata: { name: 'pod' }, target: {} }), path: '/api/v1/namespaces/{ns}/pods/pod/binding' },
     { ...pods.create('binding to a kind other than Node', { metadata: { name: 'pod' }, target: { kind: 'Pod', name: 'x' } }), path: '/api/v1/namespaces/{ns}/pods/pod/binding' },
     { ...pods.create('binding with the name of another pod', { metadata: { name: 'x' }, target: { name: 'n' } }), path: '/api/v1/namespaces/{ns}/pods/pod/binding' },
