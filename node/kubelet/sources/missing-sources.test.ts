@@ -94,6 +94,8 @@ void t.test('mountVolumes names each missing source, and skips optional ones', a
     { secret: { secretName: 'keys', items, optional } },
     { configMap: { name: 'settings', items, optional } },
     { projected: { sources: [{ secret: { name: 'x', optional } }, { configMap: { name: 'x', optional } }] } },
+    { projected: { sources: [{}] } },
+    { projected: { sources: null as never } }, // API servers return null for a volume without sources
   ];
   for (const volume of present)
     t.match(await mount(volume), { path: /./, warnings: { length: 0 } }, JSON.stringify(volume));

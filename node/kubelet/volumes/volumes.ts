@@ -112,11 +112,9 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
     const credentials = await sources.certificate(pod, place, source.podCertificate);
     return credentialFiles(source.podCertificate, credentials, secretAccess(pod));
   }
-  // if the API server does not know the type of a source, it drops that field, so the source arrives empty
   const [kind] = Object.keys(source);
-  if (kind !== undefined)
-    throw new MissingSourceError(`projected sources of type ${kind} are not supported by this kubelet`);
-  throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
+  if (kind === undefined) return new Map();
+  throw new MissingSourceError(`projected sources of type ${kind} are not supported by this kubelet`);
 }
 
 /** Returns the mode and owner of tokens and keys. The mode is 0600 if the pod runs as one user or has an fsGroup. */
@@ -151,11 +149,11 @@ async function filesOf(context: VolumeContext, volume: Volume): Promise<{ files:
 async function allProjected(
   context: VolumeContext,
   volume: string,
-  { sources = [] }: ProjectedVolumeSource,
+  { sources }: ProjectedVolumeSource,
 ): Promise<Files> {
   const files: Files = new Map();
   const failures = new Set<string>();
-  for (const [i, source] of sources.entries()) {
+  for (const [i, source] of (sources ?? []).entries()) {
     try {
       for (const [path, file] of await projected(context, source, `${volume}/${i}`)) files.set(path, file);
     } catch (error) {
