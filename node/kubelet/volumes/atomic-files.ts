@@ -29,7 +29,7 @@ function inside(path: string): string {
   if (clean.startsWith('/') || clean.split('/').includes('..')) {
     throw new MissingSourceError(`invalid path: must not be absolute or contain '..': ${path}`);
   }
-  return clean;
+  return clean.replace(/\/$/, '');
 }
 
 const topOf = (path: string): string => inside(path).split('/')[0] ?? '';

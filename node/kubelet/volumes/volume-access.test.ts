@@ -173,3 +173,9 @@ void t.test('writeAtomically lets every user enter its folders, whatever the uma
   await writeAtomically(folder, new Map([['a/b/key', { data: Buffer.from('a'), mode: undefined }]]), { mode: 0o644 });
   for (const path of ['..data', 'a', 'a/b']) t.equal((await stat(join(folder, path))).mode & 0o777, 0o755, path);
 });
+
+void t.test('writeAtomically ignores redundant slashes and dots in a path', async (t) => {
+  const folder = await folderOf(t);
+  await writeAtomically(folder, new Map([['./a//key/', { data: Buffer.from('a'), mode: undefined }]]), { mode: 0o644 });
+  t.equal((await stat(join(folder, 'a', 'key'))).size, 1);
+});
