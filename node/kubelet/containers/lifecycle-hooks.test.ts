@@ -65,3 +65,12 @@ void t.test('an exec hook has no time limit', async (t) => {
 void t.test('a TCP hook fails as an invalid handler, as in Kubernetes', async (t) => {
   t.match(await run({ tcpSocket: { port: 1 } }), /invalid handler/);
 });
+
+void t.test('an HTTPS probe of a plain HTTP server fails, and names the cause', async (t) => {
+  const { port } = await serverOf(t);
+  const probe = { httpGet: { port, scheme: 'HTTPS' as const }, timeoutSeconds: 30 };
+  t.hasStrict(await realProbeRunner({} as CriClient)(probe, target, 'liveness'), {
+    success: false,
+    output: `Get "https://127.0.0.1:${port}/": http: server gave HTTP response to HTTPS client`,
+  });
+});

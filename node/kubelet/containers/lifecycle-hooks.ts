@@ -2,12 +2,8 @@ import type { HTTPGetAction, LifecycleHandler } from '../../../api/types/core-v1
 import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { StarterOptions } from './container-starter.ts';
-import { getHttp } from '../probes/http-action.ts';
+import { getHttp, plainAnswer } from '../probes/http-action.ts';
 import type { ProbeTarget } from '../probes/probe-runner.ts';
-
-/** True for the error that OpenSSL reports when a server answers HTTPS with HTTP. */
-const isPlainAnswer = (error: unknown): boolean =>
-  error instanceof Error && /wrong version number|packet length too long/i.test(error.message);
 
 /**
  * Sends the hook's request; any response counts as success. If the server does not speak TLS, the request is repeated
@@ -18,7 +14,7 @@ async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: Abor
   try {
     await getHttp(action, target, options);
   } catch (error) {
-    if (action.scheme !== 'HTTPS' || !isPlainAnswer(error)) throw error;
+    if (action.scheme !== 'HTTPS' || !messageOf(error).endsWith(plainAnswer)) throw error;
     const httpHeaders = action.httpHeaders?.filter(({ name }) => name.toLowerCase() !== 'authorization');
     await getHttp({ ...action, scheme: 'HTTP', httpHeaders }, target, options);
   }

@@ -16,7 +16,7 @@ export function portOf(port: number | string | undefined, container: Container):
   const named = container.ports?.find(({ name }) => name === port)?.containerPort;
   if (named !== undefined) return named;
   if (port !== undefined && /^\d+$/.test(port)) return Number(port);
-  throw new UnknownPortError(`strconv.Atoi: parsing "${port ?? ''}": invalid syntax`);
+  throw new UnknownPortError(`port "${port ?? ''}" not found`);
 }
 
 export interface HttpActionOptions {
@@ -33,13 +33,17 @@ const headerBytesMax = 10 * 1024 * 1024;
 const bodyBytesMax = 10 * 1024;
 
 /**
- * Drops the URL fragment. Like Go, it also escapes spaces, control characters and non-ASCII characters, which Node.js
- * refuses in a path.
+ * Returns the escaped path and query to request. As in Kubernetes, `path` is read as a URL, whose scheme, host and
+ * fragment are ignored: `http://localhost/a b?c#d` → `/a%20b?c`.
  */
 const escaped = (path: string): string =>
-  `/${path}`
-    .replace(/^\/\/|#.*/gs, (found) => (found === '//' ? '/' : ''))
-    .replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text));
+  path
+    .replace(/^([a-z][\w+.-]*:)?\/\/(?!\/)[^/?#]*|#.*/gis, '')
+    .replace(
+      /^\/?([^?]*)/,
+      (_, rest: string) => `/${rest.replace(/["<>\\^`{|}]|%(?![\da-f]{2})/gi, encodeURIComponent)}`,
+    )
+    .replace(/[^\x21-\x7e]+/g, encodeURIComponent);
 
 /** Headers with the same name are combined. An empty `Accept` or `User-Agent` removes the default. */
 function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): OutgoingHttpHeaders {
@@ -49,7 +53,7 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): Outgoi
     addToGroup(
       own,
       name.toLowerCase().replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase()),
-      value,
+      Buffer.from(value).toString('latin1'), // Node.js sends one byte per character, so this sends UTF-8
     );
   }
   const headers: OutgoingHttpHeaders = { ...defaults, ...Object.fromEntries(own) };
@@ -95,6 +99,12 @@ function getOnce(isSecure: boolean, options: RequestOptions & { host: string; po
   });
 }
 
+/** The cause of a failure if a server answers HTTPS with plain HTTP. */
+export const plainAnswer = 'http: server gave HTTP response to HTTPS client';
+
+const causeOf = ({ message }: Error): string =>
+  /wrong version number|packet length too long/i.test(message) ? plainAnswer : message;
+
 /** Calls a container's server, and follows redirects to the same host. Rejects if there is no response. */
 export async function getHttp(
   action: HTTPGetAction,
@@ -113,7 +123,7 @@ export async function getHttp(
   for (let i = 0; ; i++) {
     const url = urlOf();
     const answer = await getOnce(isSecure, { ...always, host, port: at, path }).catch((error: Error) => {
-      throw new Error(`Get "${url}": ${signal?.aborted ? messageOf(signal.reason) : error.message}`, { cause: error });
+      throw new Error(`Get "${url}": ${signal?.aborted ? messageOf(signal.reason) : causeOf(error)}`, { cause: error });
     });
     const { status, location } = answer;
     const next = redirects.has(status) && location !== undefined ? new URL(location, url) : undefined;

@@ -17,7 +17,7 @@ const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '1
 const brokenHeader = { port: 1, httpHeaders: [{ name: 'X', value: 'a\nb' }] };
 
 void t.test('realProbeRunner returns a failure if a probe cannot run', async (t) => {
-  const noPort = 'strconv.Atoi: parsing "http": invalid syntax';
+  const noPort = 'port "http" not found';
   const cases: [name: string, probe: Probe, wanted: object][] = [
     ['an unknown port name, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
     ['an unknown port name, HTTP', { httpGet: { port: 'http' } }, { output: noPort, isError: true }],
@@ -28,7 +28,7 @@ void t.test('realProbeRunner returns a failure if a probe cannot run', async (t)
   }
 });
 
-void t.test('an HTTP probe escapes its path', async (t) => {
+void t.test('an HTTP probe escapes its path, and ignores a host in it', async (t) => {
   const paths: (string | undefined)[] = [];
   const server = createServer(({ url }, response) => {
     paths.push(url);
@@ -37,7 +37,18 @@ void t.test('an HTTP probe escapes its path', async (t) => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
   const { port } = server.address() as AddressInfo;
-  const wanted = { '/shut down/é?a=%20': '/shut%20down/%C3%A9?a=%20', healthz: '/healthz', '': '/', '/a#b': '/a' };
+  const wanted = {
+    '/shut down/é?a=%20': '/shut%20down/%C3%A9?a=%20',
+    healthz: '/healthz',
+    '': '/',
+    '/a#b': '/a',
+    '/{a}|"b"^?c={d}': '/%7Ba%7D%7C%22b%22%5E?c={d}',
+    '/100%/a%2Fb': '/100%25/a%2Fb',
+    '?a': '/?a',
+    'http://localhost:8080/a?b': '/a?b',
+    '//a/b': '/b',
+    '/a?b=http://c//d': '/a?b=http://c//d',
+  };
   for (const path of Object.keys(wanted)) {
     t.match(await realProbeRunner(cri)({ httpGet: { port, path } }, target, 'liveness'), { success: true });
   }
@@ -116,7 +127,7 @@ void t.test('an HTTP probe accepts the irregular responses that Go’s client ac
   const { port } = server.address() as AddressInfo;
   const httpHeaders = [
     ['x-a', '1'],
-    ['X-A', '2'],
+    ['X-A', 'é€'],
     ['accept', ''],
     ['host', 'example.test'],
   ].map(([name = '', value = '']) => ({ name, value }));
@@ -142,7 +153,7 @@ void t.test('an HTTP probe accepts the irregular responses that Go’s client ac
     );
     t.strictSame(outcome, { success: true, output: '' }, name);
   }
-  const headers = ['Connection: close', 'Host: example.test', 'User-Agent: kube-probe/1.37', 'X-A: 1', 'X-A: 2'];
+  const headers = ['Connection: close', 'Host: example.test', 'User-Agent: kube-probe/1.37', 'X-A: 1', 'X-A: é€'];
   t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
 });
 
