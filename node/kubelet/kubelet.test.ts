@@ -226,6 +226,18 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
   t.equal(get('late')?.status?.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
 });
 
+void t.test('the status of a refused pod says that it was rejected, and its event gives only the cause', async (t) => {
+  const { create, phase, get, events } = await startNode(t);
+  create('a', { securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '5' }] } });
+  await eventually(
+    'the pod is refused',
+    () => phase('a') === 'Failed' && events().some(({ reason }) => reason === 'SysctlForbidden'),
+  );
+  const cause = 'forbidden sysctl: "net.core.somaxconn" not allowlisted';
+  t.equal(get('a')?.status?.message, `Pod was rejected: ${cause}`);
+  t.equal(events().find(({ reason }) => reason === 'SysctlForbidden')?.message, cause);
+});
+
 void t.test('a pod is admitted if it requires a label that its node has just received', async (t) => {
   const { create, phase, get, server } = await startNode(t);
   await eventually('the node is there', () => server.store.find(nodes, '', 'n1') !== undefined);

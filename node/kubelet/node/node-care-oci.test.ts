@@ -141,7 +141,7 @@ else {
     await eventually('the node rejects a pod without requests', () => node.phase('late') === 'Failed');
     t.hasStrict(node.get('late')?.status, {
       reason: 'Evicted',
-      message: 'The node had condition: [MemoryPressure]. ',
+      message: 'Pod was rejected: The node had condition: [MemoryPressure]. ',
     });
     for (const name of ['modest', 'hungry', 'late']) await node.end(name);
   });

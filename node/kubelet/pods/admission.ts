@@ -10,16 +10,13 @@ import type { Failure } from '../plan/pod-record.ts';
 /** Returns why a node refuses a pod. Runs only the checks that do not depend on the node's other pods. */
 export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
   if (!nodeMatchesPod(node, pod)) {
-    return { reason: 'NodeAffinity', message: 'Pod was rejected: Predicate NodeAffinity failed' };
+    return { reason: 'NodeAffinity', message: 'Predicate NodeAffinity failed' };
   }
   if (pod.spec?.os !== undefined && pod.spec.os.name !== (node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux')) {
-    return {
-      reason: 'PodOSNotSupported',
-      message: "Pod was rejected: Failed to admit pod as the OS field doesn't match node OS",
-    };
+    return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" };
   }
   if (untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoExecute'])) {
-    return { reason: 'TaintToleration', message: 'Pod was rejected: Predicate TaintToleration failed' };
+    return { reason: 'TaintToleration', message: 'Predicate TaintToleration failed' };
   }
   return undefined;
 }
@@ -54,13 +51,11 @@ export function admissionFailure(
   if (refused) return refused;
   const taken = others.flatMap(hostPortsOf);
   if (hostPortsOf(pod).some((port) => taken.some((other) => portsClash(port, other)))) {
-    return { reason: 'NodePorts', message: 'Pod was rejected: Predicate NodePorts failed' };
+    return { reason: 'NodePorts', message: 'Predicate NodePorts failed' };
   }
   const out = (name: string, requested: number, used: number, capacity: number): Failure => ({
     reason: `OutOf${name}`,
-    message:
-      `Pod was rejected: Node didn't have enough resource: ${name}, ` +
-      `requested: ${requested}, used: ${used}, capacity: ${capacity}`,
+    message: `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`,
   });
   const podsMax = allocatable['pods'] ?? 0;
   if (others.length + 1 > podsMax) return out('pods', 1, others.length, podsMax);

@@ -256,10 +256,11 @@ export class PodWorkers {
   #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
     const ranBefore = observed.sandboxes.length > 0 || isPodFinished(pod) || pod.metadata?.deletionTimestamp;
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
-    if (!ranBefore) record.failure ??= this.#options.admit(pod, this.#others(record).map(heldBy));
+    const refusal = ranBefore ? undefined : this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
-    if (record.failure)
-      this.#options.recorder.event(pods, pod, 'Warning', record.failure.reason, record.failure.message);
+    if (refusal === undefined) return;
+    record.failure ??= { reason: refusal.reason, message: `Pod was rejected: ${refusal.message}` };
+    this.#options.recorder.event(pods, pod, 'Warning', refusal.reason, refusal.message);
   }
 
   #failForDeadline(record: PodRecord, pod: Pod): void {
