@@ -7,6 +7,12 @@ import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 
 const startRetryMsFirst = 2000;
 const remountMs = 250;
+/** The reasons of events, by the waiting reason of a container whose image is unusable. */
+const imageEventReasons = new Map([
+  ['InvalidImageName', 'InspectFailed'],
+  ['ImageInspectError', 'InspectFailed'],
+  ['ErrImageNeverPull', 'ErrImageNeverPull'],
+]);
 
 /** Records the waiting reason for the container's status, and the time of the next attempt. */
 export function startFailed(
@@ -38,7 +44,9 @@ export function startFailed(
     );
     return;
   }
-  event('Warning', 'Failed', `Error: ${error.message}`);
+  const imageReason = imageEventReasons.get(error.reason);
+  if (imageReason) event('Warning', imageReason, error.message);
+  event('Warning', 'Failed', `Error: ${imageReason ? error.reason : error.message}`);
   const retry = nextRetry(record.waiting.get(container.name), startRetryMsFirst, nowMs);
   record.waiting.set(container.name, { reason: error.reason, message: error.message, ...retry });
 }

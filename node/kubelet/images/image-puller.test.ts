@@ -1,6 +1,8 @@
 import t from 'tap';
 import { cpuMs } from '../../../base/testing/effort.ts';
-import { ensureImage, referencePattern } from './image-puller.ts';
+import { startFailed } from '../containers/start-failure.ts';
+import { newRecord } from '../plan/pod-record.ts';
+import { StartError, ensureImage, referencePattern } from './image-puller.ts';
 
 void t.test('referencePattern accepts valid image names, and rejects invalid ones quickly', (t) => {
   const digest = `sha256:${'0'.repeat(64)}`;
@@ -41,4 +43,18 @@ void t.test('a name that the runtime refuses becomes the reason why the containe
     reason: 'ImageInspectError',
     message: 'Failed to inspect image "my..app:1": invalid reference format',
   });
+});
+
+void t.test('an image that is unusable without a pull gets an event with its own reason', async (t) => {
+  const wanted = {
+    InvalidImageName: 'InspectFailed',
+    ImageInspectError: 'InspectFailed',
+    ErrImageNeverPull: 'ErrImageNeverPull',
+  };
+  for (const [reason, eventReason] of Object.entries(wanted)) {
+    const events: string[] = [];
+    const event = (...parts: string[]) => void events.push(parts.join(' '));
+    startFailed(newRecord('u'), { name: 'c' }, new StartError(reason, 'why'), event, 0);
+    t.strictSame(events, [`Warning ${eventReason} why`, `Warning Failed Error: ${reason}`]);
+  }
 });

@@ -157,7 +157,7 @@ for (const [what, items] of Object.entries({ sandbox: [], container: undefined }
       clock: { ...systemClock, monotonicMs: () => nowMs, after },
       admit: () => undefined,
       sources: { runtimeHandler: () => Promise.reject(new Error('no such class')) },
-      recorder: { event: () => triesMs.push(nowMs) },
+      recorder: { event: (...args: unknown[]) => args.includes('InspectFailed') || triesMs.push(nowMs) },
     });
     await eventually('it fails 40 times', () => triesMs.length >= 40);
     const delayMsAfter = (i: number): number => Math.round(triesMs[i + 1]! - triesMs[i]!);
