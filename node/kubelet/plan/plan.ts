@@ -36,8 +36,11 @@ export interface PlanInput {
   readonly nowMs: number;
 }
 
-export const graceMsOf = (pod: Pod): number =>
-  (pod.metadata?.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
+/** Returns the pod's grace period. A deleted pod gets at least a second, so that its preStop hooks run. */
+export function graceMsOf({ metadata, spec }: Pod): number {
+  const seconds = metadata?.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30;
+  return Math.max(seconds, metadata?.deletionTimestamp === undefined ? 0 : 1) * 1000;
+}
 
 /** Returns true if an exited container must run again. */
 export function restartsAfter(

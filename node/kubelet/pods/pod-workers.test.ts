@@ -3,9 +3,11 @@ import type { Test } from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
-import { found } from '../testing/pods.ts';
+import { startNode } from '../testing/node.ts';
+import { container, found } from '../testing/pods.ts';
 import { PodActions } from './pod-actions.ts';
 import { PodWorkers } from './pod-workers.ts';
 
@@ -165,3 +167,17 @@ for (const [what, items] of Object.entries({ sandbox: [], container: undefined }
     t.equal(delayMsAfter(38), 10_000);
   });
 }
+
+void t.test('a pod that is deleted with a grace period of 0 still runs its preStop hook', async (t) => {
+  const { create, phase, client, reasons } = await startNode(t);
+  // this hook is invalid, so its run shows as an event
+  create('a', {
+    terminationGracePeriodSeconds: 0,
+    containers: [container('c', { lifecycle: { preStop: { tcpSocket: { port: 1 } } } })],
+  });
+  await eventually('the pod runs', () => phase('a') === 'Running');
+  const metadata = { finalizers: ['example.com/keep'] };
+  await client.resource(pods).patch('a', 'merge', { metadata }, 'default');
+  await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 0 });
+  await eventually('the hook has run', () => reasons().includes('FailedPreStopHook'));
+});
