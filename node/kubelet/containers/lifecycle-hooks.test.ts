@@ -51,6 +51,8 @@ void t.test('hooks and probes follow redirects to the same host', async (t) => {
   t.hasStrict(await probe('/to//503'), { success: false, output: 'HTTP probe failed with statuscode: 503' });
   t.match(await probe('/to/http://other.example/503'), { success: true }, 'a redirect to another host is not followed');
   t.equal(requests.length, 5);
+  t.match(await probe('/to/'), { success: true }, 'an empty Location is not followed');
+  t.equal(requests.length, 6);
   t.equal(await run({ httpGet: { port, path: '/to//503' } }), undefined);
 });
 

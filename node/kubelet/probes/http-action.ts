@@ -126,7 +126,7 @@ export async function getHttp(
       throw new Error(`Get "${url}": ${signal?.aborted ? messageOf(signal.reason) : causeOf(error)}`, { cause: error });
     });
     const { status, location } = answer;
-    const next = redirects.has(status) && location !== undefined ? new URL(location, url) : undefined;
+    const next = redirects.has(status) && location ? new URL(location, url) : undefined;
     if (next === undefined || next.hostname !== new URL(url).hostname) return answer;
     if (i === redirectsMax) throw new Error(`Get "${url}": stopped after ${redirectsMax} redirects`);
     isSecure = next.protocol === 'https:';
