@@ -346,7 +346,7 @@ export class PodActions {
       const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, controller.signal);
       unlink();
       if (failure === undefined) startHooks.delete(containerId);
-      if (failure === undefined || this.#closing.signal.aborted) return;
+      if (failure === undefined || controller.signal.aborted) return;
       this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');
       // The event omits the hook's output, which may be secret, because more people can read events than logs.
       this.#eventsOf(pod, container.name)('Warning', 'FailedPostStartHook', 'PostStartHook failed');

@@ -181,3 +181,13 @@ void t.test('a pod that is deleted with a grace period of 0 still runs its preSt
   await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 0 });
   await eventually('the hook has run', () => reasons().includes('FailedPreStopHook'));
 });
+
+void t.test('a postStart hook that the pod’s deletion interrupts is not reported as failed', async (t) => {
+  const { create, get, client, reasons } = await startNode(t);
+  const hooked = container('c', { lifecycle: { postStart: { sleep: { seconds: 600 } } } });
+  create('a', { containers: [hooked] });
+  await eventually('the container has started', () => reasons().includes('Started'));
+  await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 1 });
+  await eventually('the pod is gone', () => get('a') === undefined && reasons().includes('Killing'));
+  t.notOk(reasons().includes('FailedPostStartHook'));
+});
