@@ -51,6 +51,8 @@ void t.test('hooks and probes follow redirects to the same host', async (t) => {
   t.hasStrict(await probe('/to//503'), { success: false, output: 'HTTP probe failed with statuscode: 503' });
   t.match(await probe('/to/http://other.example/503'), { success: true }, 'a redirect to another host is not followed');
   t.equal(requests.length, 5);
+  t.match(await probe('/to/'), { success: true }, 'an empty Location is not followed');
+  t.equal(requests.length, 6);
   t.equal(await run({ httpGet: { port, path: '/to//503' } }), undefined);
 });
 
@@ -64,4 +66,13 @@ void t.test('an exec hook has no time limit', async (t) => {
 
 void t.test('a TCP hook fails as an invalid handler, as in Kubernetes', async (t) => {
   t.match(await run({ tcpSocket: { port: 1 } }), /invalid handler/);
+});
+
+void t.test('an HTTPS probe of a plain HTTP server fails, and names the cause', async (t) => {
+  const { port } = await serverOf(t);
+  const probe = { httpGet: { port, scheme: 'HTTPS' as const }, timeoutSeconds: 30 };
+  t.hasStrict(await realProbeRunner({} as CriClient)(probe, target, 'liveness'), {
+    success: false,
+    output: `Get "https://127.0.0.1:${port}/": http: server gave HTTP response to HTTPS client`,
+  });
 });

@@ -3,9 +3,11 @@ import type { Test } from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
-import { found } from '../testing/pods.ts';
+import { startNode } from '../testing/node.ts';
+import { container, found } from '../testing/pods.ts';
 import { PodActions } from './pod-actions.ts';
 import { PodWorkers } from './pod-workers.ts';
 
@@ -157,7 +159,7 @@ for (const [what, items] of Object.entries({ sandbox: [], container: undefined }
       clock: { ...systemClock, monotonicMs: () => nowMs, after },
       admit: () => undefined,
       sources: { runtimeHandler: () => Promise.reject(new Error('no such class')) },
-      recorder: { event: () => triesMs.push(nowMs) },
+      recorder: { event: (...args: unknown[]) => args.includes('InspectFailed') || triesMs.push(nowMs) },
     });
     await eventually('it fails 40 times', () => triesMs.length >= 40);
     const delayMsAfter = (i: number): number => Math.round(triesMs[i + 1]! - triesMs[i]!);
@@ -165,3 +167,27 @@ for (const [what, items] of Object.entries({ sandbox: [], container: undefined }
     t.equal(delayMsAfter(38), 10_000);
   });
 }
+
+void t.test('a pod that is deleted with a grace period of 0 still runs its preStop hook', async (t) => {
+  const { create, phase, client, reasons } = await startNode(t);
+  // this hook is invalid, so its run shows as an event
+  create('a', {
+    terminationGracePeriodSeconds: 0,
+    containers: [container('c', { lifecycle: { preStop: { tcpSocket: { port: 1 } } } })],
+  });
+  await eventually('the pod runs', () => phase('a') === 'Running');
+  const metadata = { finalizers: ['example.com/keep'] };
+  await client.resource(pods).patch('a', 'merge', { metadata }, 'default');
+  await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 0 });
+  await eventually('the hook has run', () => reasons().includes('FailedPreStopHook'));
+});
+
+void t.test('a postStart hook that the pod’s deletion interrupts is not reported as failed', async (t) => {
+  const { create, get, client, reasons } = await startNode(t);
+  const hooked = container('c', { lifecycle: { postStart: { sleep: { seconds: 600 } } } });
+  create('a', { containers: [hooked] });
+  await eventually('the container has started', () => reasons().includes('Started'));
+  await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 1 });
+  await eventually('the pod is gone', () => get('a') === undefined && reasons().includes('Killing'));
+  t.notOk(reasons().includes('FailedPostStartHook'));
+});
