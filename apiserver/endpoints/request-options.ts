@@ -206,6 +206,7 @@ export function deleteOptionsOfQuery(ctx: RequestContext): DeleteOptions {
   if (ignores !== null) options[ignoresReadError] = isTrue(ignores);
   const dryRun = ctx.query.getAll('dryRun');
   if (dryRun.length > 0) options.dryRun = dryRun;
+  if (!ctx.info.name) return options; // for a collection, `resourceVersion` is an option of the list
   for (const name of ['uid', 'resourceVersion'] as const) {
     const value = ctx.query.get(name);
     if (value) (options.preconditions ??= {})[name] = value;

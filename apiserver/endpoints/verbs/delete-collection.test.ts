@@ -17,12 +17,12 @@ void t.test('a deletion without a body takes its preconditions from the query', 
   t.teardown(() => server.stop());
   const secrets = '/api/v1/namespaces/default/secrets';
   const remove = async (path: string): Promise<number> => (await server.admin.request('DELETE', path)).status;
-  for (const path of [`${secrets}/a`, secrets]) {
-    const { json } = await server.admin.request('POST', secrets, { body: { metadata: { name: 'a' } } });
-    const { uid, resourceVersion } = json.metadata ?? {};
-    t.equal(await remove(`${path}?uid=earlier`), 409, `${path}: another uid`);
-    t.equal(await remove(`${path}?resourceVersion=1`), 409, `${path}: another version`);
-    t.equal(await remove(`${path}?uid=&resourceVersion=&dryRun=All`), 200, `${path}: empty values`);
-    t.equal(await remove(`${path}?uid=${uid}&resourceVersion=${resourceVersion}`), 200, `${path}: both match`);
-  }
+  const path = `${secrets}/a`;
+  const { json } = await server.admin.request('POST', secrets, { body: { metadata: { name: 'a' } } });
+  const { uid, resourceVersion } = json.metadata ?? {};
+  t.equal(await remove(`${path}?uid=earlier`), 409, 'another uid');
+  t.equal(await remove(`${path}?resourceVersion=1`), 409, 'another version');
+  t.equal(await remove(`${path}?uid=&resourceVersion=&dryRun=All`), 200, 'empty values');
+  t.equal(await remove(`${path}?uid=${uid}&resourceVersion=${resourceVersion}`), 200, 'both match');
+  t.equal(await remove(`${secrets}?resourceVersion=0`), 200, 'a collection');
 });
