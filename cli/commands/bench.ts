@@ -4,7 +4,7 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { flagOf } from '../../base/text/flag-of.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
-import { print } from '../../base/print.ts';
+import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { programPaths } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -131,8 +131,7 @@ export async function bench(flags: BenchFlags): Promise<void> {
   const options = benchOptionsOf(flags);
   const folder = flags.report === undefined ? undefined : reportFolder(flags.report);
   const progress = (line: string): void => void process.stderr.write(`${line}\n`);
-  // ignore write errors from a closed terminal, so that the temporary clusters are still stopped
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  ignoreOutputErrors();
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
   killDescendantsOnExit(interrupted);
   signal.addEventListener('abort', () => progress('removing what the run has created'));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
-import { print } from '../../base/print.ts';
+import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { checkCommand } from '../../base/system/check-command.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
@@ -91,8 +91,7 @@ function clearOutputs(
 /** Resolves with the exit code. */
 async function runWith(command: readonly string[], settings: ChaosSettings, flags: ChaosFlags): Promise<number> {
   for (const folder of [flags.report, flags.junit && dirname(flags.junit)]) if (folder) makeFolderSync(folder);
-  // ignore write errors: if the terminal has been closed, this process must still go on to stop the cluster
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  ignoreOutputErrors();
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));
   const guard = killDescendantsOnExit(couldNotRun);
   const env = { ...process.env };

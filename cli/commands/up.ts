@@ -3,7 +3,7 @@ import { untilAborted } from '../../base/abort.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { print } from '../../base/print.ts';
+import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { enterDelegatedCgroup } from '../../base/system/cgroup-mounts.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -161,8 +161,7 @@ async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
 
 export async function up(options: UpOptions): Promise<void> {
   const began = systemClock.monotonicMs();
-  // ignore write errors, so that this process can still stop the cluster after its terminal has closed
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  ignoreOutputErrors();
   reportLongWaits();
   const place = folderToStart(options);
   if (options.unlessGone === true && hasLostProject(place.folder)) {
