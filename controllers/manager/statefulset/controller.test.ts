@@ -134,6 +134,14 @@ void t.test(
   },
 );
 
+const parallelSpec = () => ({
+  replicas: 2,
+  podManagementPolicy: 'Parallel',
+  selector: { matchLabels: { app: 'web' } },
+  template: template('web:1'),
+  volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+});
+
 void t.test('a Parallel set starts the pods that have claims, although a later claim is refused', async (test) => {
   const { server, create, list } = await startCluster(test, {
     controllers: ['statefulset-controller'],
@@ -143,14 +151,7 @@ void t.test('a Parallel set starts the pods that have claims, although a later c
     method === 'POST' && path.endsWith('/persistentvolumeclaims') && list(persistentVolumeClaims).length > 0
       ? new FakeStatus(403, 'Forbidden', 'exceeded quota')
       : undefined;
-  const spec = {
-    replicas: 2,
-    podManagementPolicy: 'Parallel',
-    selector: { matchLabels: { app: 'web' } },
-    template: template('web:1'),
-    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
-  };
-  create(statefulSets, { metadata: { name: 'web' }, spec });
+  create(statefulSets, { metadata: { name: 'web' }, spec: parallelSpec() });
   await eventually('a pod exists', () => list(pods).length > 0);
   test.equal(list(pods).length, 1);
 });
@@ -167,14 +168,7 @@ void t.test('a set replaces a pod, although a write for another pod is refused',
   for (const { refused, target, change } of cases) {
     const controllers = ['statefulset-controller'];
     const { server, store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
-    const spec = {
-      replicas: 2,
-      podManagementPolicy: 'Parallel',
-      selector: { matchLabels: { app: 'web' } },
-      template: template('web:1'),
-      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
-    };
-    create(statefulSets, { metadata: { name: 'web' }, spec });
+    create(statefulSets, { metadata: { name: 'web' }, spec: parallelSpec() });
     await eventually('both pods are counted', () => list(statefulSets)[0]?.status?.replicas === 2);
     server.intercept = (method, path) =>
       method === refused && path.endsWith(target) ? new FakeStatus(403, 'Forbidden', 'denied') : undefined;
