@@ -1,6 +1,6 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
 import type { OwnerReference } from '../../api/types/meta-v1.ts';
-import { isInvalid, isNotFound } from '../../client/api-errors.ts';
+import { ifFound, isInvalid } from '../../client/api-errors.ts';
 import { replaceLists } from '../../client/conflicts.ts';
 import { apiVersionOf } from '../../client/resources.ts';
 import { controllerOf, type KubeObject, type ResourceClient, type ResourceRef } from '../../client/types.ts';
@@ -77,34 +77,30 @@ function adopt<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>, o
   return patchOwners(claim.resource, object, [...others, reference], claim.finalizer ? finalizers : undefined);
 }
 
-function release<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>, object: T): Promise<T | undefined> {
+async function release<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>, object: T): Promise<void> {
   const others = (object.metadata?.ownerReferences ?? []).filter((o) => o.uid !== claim.owner.metadata?.uid);
   const finalizers = claim.finalizer ? finalizersBut(object, claim.finalizer) : undefined;
-  return patchOwners(claim.resource, object, others, finalizers);
+  await patchOwners(claim.resource, object, others, finalizers).catch((error: unknown) => {
+    // As in Kubernetes, 422 does not fail the sync: the object may have been recreated with another uid.
+    if (!isInvalid(error)) throw error;
+  });
 }
 
 const finalizersBut = (object: KubeObject, finalizer: string | undefined): string[] =>
   (object.metadata?.finalizers ?? []).filter((name) => name !== finalizer);
 
 /**
- * Replaces the owners of an object; returns undefined if the object is gone.
- * Throws on a conflict, so that the work queue retries the sync.
+ * Replaces the owners of an object, and its finalizers if they are given. Returns undefined if the object is gone.
+ * Throws on a conflict or a refusal, so that the work queue retries the sync.
  */
-async function patchOwners<T extends KubeObject>(
+export function patchOwners<T extends KubeObject>(
   resource: ResourceClient<T>,
   object: T,
-  ownerReferences: OwnerReference[],
+  owners: readonly OwnerReference[],
   finalizers?: string[],
 ): Promise<T | undefined> {
-  const lists = {
-    ownerReferences: ownerReferences.length === 0 ? null : ownerReferences,
-    ...(finalizers && { finalizers }),
-  };
-  try {
-    return await replaceLists(resource, object, 'metadata', lists, ['/metadata/labels', '/metadata/deletionTimestamp']);
-  } catch (error) {
-    // 422 means that the object was recreated with another uid, or that the owner references are now invalid.
-    if (isNotFound(error) || isInvalid(error)) return undefined;
-    throw error;
-  }
+  const lists = { ownerReferences: owners.length === 0 ? null : owners, ...(finalizers && { finalizers }) };
+  return ifFound(
+    replaceLists(resource, object, 'metadata', lists, ['/metadata/labels', '/metadata/deletionTimestamp']),
+  );
 }

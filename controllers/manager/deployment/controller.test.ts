@@ -108,6 +108,23 @@ void t.test('matching orphans are adopted, and pods that stop matching are relea
   test.pass();
 });
 
+void t.test('a refused adoption is tried again, and no pod is created in place of the orphan', async (test) => {
+  const { server, create, list } = await start(test);
+  let refusals = 0;
+  server.intercept = (method, path) =>
+    method === 'PATCH' && path.endsWith('/orphan') && ++refusals <= 2
+      ? new FakeStatus(422, 'Invalid', 'denied')
+      : undefined;
+  const { metadata, spec } = template('web:1');
+  create(pods, { metadata: { ...metadata, name: 'orphan' }, spec });
+  create(replicaSets, { metadata: { name: 'web' }, spec: web(1).spec });
+  await eventually('a pod has an owner', () => list(pods).some((pod) => pod.metadata?.ownerReferences));
+  test.strictSame(
+    list(pods).map((pod) => pod.metadata?.name),
+    ['orphan'],
+  );
+});
+
 void t.test('scaling down a stuck rollout keeps the working pods', async (test) => {
   const { create, patch, available, images, list, deployment } = await start(test);
   create(deployments, withSpec({ strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }, 10));

@@ -4,11 +4,12 @@ import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, isAlreadyExists, isConflict, messageOf } from '../../../client/api-errors.ts';
-import { overwriteStatus, replaceLists } from '../../../client/conflicts.ts';
+import { overwriteStatus } from '../../../client/conflicts.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
+import { patchOwners } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
 import { untilAvailableMs } from '../pod-state.ts';
@@ -203,10 +204,8 @@ class Members {
       }
       const owners = claimOwners(set, pod, !isWanted(set, ordinal), claim);
       if (owners === undefined) continue;
-      const ownerReferences = owners.length === 0 ? null : owners;
-      const dependsOn = ['/metadata/deletionTimestamp'] as const;
       try {
-        await ifFound(replaceLists(this.#claimClient, claim, 'metadata', { ownerReferences }, dependsOn));
+        await patchOwners(this.#claimClient, claim, owners);
       } catch (error) {
         const message = `Update Pod ${nameOf(pod)} in StatefulSet ${nameOf(set)} failed error: ${messageOf(error)}`;
         if (!isConflict(error)) this.#recorder.event(statefulSets, set, 'Warning', 'FailedUpdate', message);
