@@ -248,9 +248,11 @@ class HostedCluster implements HostCalls {
 
   async end(): Promise<void> {
     await this.#opened?.close();
+    let stopping: Promise<void> | undefined;
     // a temporary cluster needs no clean shutdown, because its data is deleted next
-    const stop = async (): Promise<void> => this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined);
-    // the next program may open the folder while the cluster is still stopping. The lock makes it wait
+    const stop = async (): Promise<void> =>
+      (stopping ??= this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined));
+    // The lock makes the next program wait until the cluster has stopped. If locking fails, stop anyway.
     const kept = this.#isTemporary ? undefined : this.#processes?.layout.dataDir;
     await (kept !== undefined && hasCluster(kept) ? withClusterLock(kept, stop).catch(stop) : stop());
     await this.#network?.close();
