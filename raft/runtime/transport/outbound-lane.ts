@@ -48,6 +48,7 @@ export class OutboundLane {
   #stopped = false;
   #attempts = 0;
   #backoffMs = backoffMinMs;
+  #hasSkippedBackoff = false;
   #lastTrouble = '';
   #cancelTimer: () => void = () => {};
   #upSinceMs = 0;
@@ -80,6 +81,17 @@ export class OutboundLane {
     onSent(bytes.length);
     call.send(bytes);
     return true;
+  }
+
+  /**
+   * Reconnects without waiting for the backoff to end. Call it when the peer connects to us, which shows that it is
+   * back. It works once per outage, so that two members whose streams keep breaking still back off.
+   */
+  skipBackoff(): void {
+    if (this.#call !== undefined || this.#hasSkippedBackoff) return;
+    this.#hasSkippedBackoff = true;
+    this.#cancelTimer();
+    this.#connect();
   }
 
   stop(): void {
@@ -142,6 +154,7 @@ export class OutboundLane {
       this.#cancelVerdict = systemClock.after(verdictMs, () => this.#options.onClosed());
       if (systemClock.monotonicMs() - this.#upSinceMs >= stableMs) {
         this.#backoffMs = backoffMinMs;
+        this.#hasSkippedBackoff = false;
         this.#connect();
         return;
       }

@@ -202,6 +202,7 @@ export class Transport {
     const { own, events, dropMessage, isRemoved } = this.#options;
     const from = this.#callerOf(stream);
     stream.send(accepted);
+    for (const lane of Object.values(this.#peers.get(from)?.lanes ?? {})) lane.skipBackoff();
     // serveGrpc gives each handler its requests as a MessageQueue
     await (stream.requests as MessageQueue<Uint8Array>).consume((bytes) => {
       if (this.#stopped) return;
