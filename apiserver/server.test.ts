@@ -263,6 +263,21 @@ void t.test('until its store is reachable, the server is not ready and responds 
   await eventually('ready once the store responds', async () => (await admin.request('GET', '/readyz')).status === 200);
 });
 
+void t.test('a write that arrives while the caches are being filled waits for them', async (t) => {
+  const client = new MemoryEtcd().client();
+  let fill = (): void => {};
+  const mayFill = new Promise<void>((resolve) => (fill = resolve));
+  const range: typeof client.range = async (request) => {
+    if (request.key.includes('/validatingwebhookconfigurations/')) await mayFill;
+    return client.range(request);
+  };
+  const server = await startTestServer({ etcdClient: { ...client, range }, waitReady: false });
+  t.teardown(() => server.stop());
+  await server.admin.request('GET', '/api/v1/nodes');
+  setTimeout(fill, 100);
+  t.equal((await server.admin.request('POST', '/api/v1/nodes', { body: { metadata: { name: 'a' } } })).status, 201);
+});
+
 void t.test('stop ends watches and frees the port', async (t) => {
   const ca = await TestCa.make();
   const server = await startTestServer({ ca, securePort: await freePort() });

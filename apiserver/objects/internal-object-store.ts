@@ -17,6 +17,8 @@ import { inRequestedVersion } from './stored-version.ts';
 
 /** The maximum number of cached lists of one resource. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
+/** How long a list waits for a cache that is being filled. Without the wait, clients get a 503 and pause for a second. */
+const fillTimeoutMs = 1_000;
 
 type WithMetadata = Pick<KubeObject, 'metadata'>;
 
@@ -24,6 +26,11 @@ type WithMetadata = Pick<KubeObject, 'metadata'>;
 interface KnownLists {
   readonly changes: number;
   readonly byNamespace: Map<string, readonly KubeObject[]>;
+}
+
+function filled(cache: WatchCache, { info }: ResourceEntry): WatchCache {
+  if (!cache.ready) throw new EtcdError('unavailable', `the cache of ${info.resource} is not filled yet`);
+  return cache;
 }
 
 /** Reads and writes objects for the server itself, without authentication and admission. */
@@ -53,7 +60,10 @@ export class InternalObjectStore implements ObjectStore {
     // A resource that is not served has no objects.
     const entry = this.#find(group, resource, version);
     if (entry === undefined) return [];
-    const { prefix, cache } = this.#filledCache(entry);
+    const { prefix, store } = this.#services().storageOf(entry);
+    // do not wait for a custom resource, because its conversion webhook may be down for good
+    if (!store.cache.ready && entry.custom === undefined) await store.cache.waitFor(0, fillTimeoutMs);
+    const cache = filled(store.cache, entry);
     const { changes } = cache;
     let known = this.#lists.get(entry);
     if (known?.changes !== changes || known.byNamespace.size > listsMax) {
@@ -106,15 +116,9 @@ export class InternalObjectStore implements ObjectStore {
 
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined {
     const entry = this.#entry(group, resource);
-    const { prefix, cache } = this.#filledCache(entry);
-    const found = cache.get(keyOf(entry, prefix, namespace, name));
-    return found && inRequestedVersion(entry, found).object;
-  }
-
-  #filledCache(entry: ResourceEntry): { readonly prefix: string; readonly cache: WatchCache } {
     const { prefix, store } = this.#services().storageOf(entry);
-    if (store.cache.ready) return { prefix, cache: store.cache };
-    throw new EtcdError('unavailable', `the cache of ${entry.info.resource} is not filled yet`);
+    const found = filled(store.cache, entry).get(keyOf(entry, prefix, namespace, name));
+    return found && inRequestedVersion(entry, found).object;
   }
 
   async ensure(group: string, resource: string, object: KubeObject): Promise<boolean> {

@@ -6,7 +6,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
  * objects and reviews such as TokenReview. Reads return objects in `version`, by default the storage version.
  */
 export interface ObjectStore {
-  /** lists from the watch cache; throws if it is not filled yet. Never change the objects, because they are shared */
+  /** lists from the watch cache; throws if it stays unfilled. Never change the objects, because they are shared */
   list(group: string, resource: string, namespace?: string, version?: string): Promise<readonly KubeObject[]>;
   /** reads from the watch cache, which may be outdated, and from the store if the cache lacks the object */
   get(

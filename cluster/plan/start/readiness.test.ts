@@ -65,3 +65,19 @@ void t.test("an unready node's problem is the message of its kubelet", async (t)
   const client = { resource: () => ({ get }) } as unknown as KubeClient;
   t.equal(await nodeCheck(layoutOf(parseClusterConfig('', 'c')), client, 'node-1')(), message);
 });
+
+void t.test('a start waits up to a second for a new node to lose its not-ready taint', async (t) => {
+  let nowMs = 0;
+  const spec = { taints: [{ key: 'node.kubernetes.io/not-ready' }] };
+  const get = async () => ({ spec, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+  const client = { resource: () => ({ get }) } as unknown as KubeClient;
+  const newCheck = () =>
+    nodeCheck(layoutOf(parseClusterConfig('', 'c')), client, 'node-1', { monotonicMs: () => nowMs });
+  const check = newCheck();
+  nowMs = 3000;
+  t.match(await check(), /taint/);
+  nowMs += 1000;
+  t.equal(await check(), undefined, 'no controller removes it');
+  spec.taints = [{ key: 'example.com/own' }];
+  t.equal(await newCheck()(), undefined, 'other taints do not count');
+});

@@ -19,6 +19,10 @@ const writePauseMs = 5000;
 /** A webhook may run in a pod that is still starting, so it may be down for this long. */
 const webhookStartMs = 30_000;
 
+/** A new node is tainted until a controller has seen that it is ready. That controller may be off, so the wait is short. */
+const untaintMs = 1000;
+const stillTainted = 'the node still has the taint node.kubernetes.io/not-ready';
+
 /** The store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
 export class BlockedNodeError extends UserError {}
 
@@ -54,14 +58,14 @@ async function refuseBlocked(client: KubeClient, node: string, waitedMs: () => n
  */
 async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
-    const { status } = await client.resource<Node>(nodes).get(name);
+    const { spec, status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
     if (ready?.status !== 'True') return ready?.message ?? `Ready is ${ready?.status ?? 'not set'}`;
     // the kubelets of older Kuorum versions listen on no port, so they cannot be asked
     if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {
       await client.request('GET', `/api/v1/nodes/${name}/proxy/configz`);
     }
-    return undefined;
+    return spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready') ? stillTainted : undefined;
   } catch (error) {
     return messageOf(error);
   }
@@ -93,8 +97,13 @@ export function nodeCheck(
   const startMs = clock.monotonicMs();
   const waitedMs = (): number => clock.monotonicMs() - startMs;
   let writeDueMs = writePauseMs;
+  let untaintDueMs: number | undefined;
   return async () => {
     const problem = name === fleetName ? await fleetReadiness(layout, client) : await nodeReadiness(client, name);
+    if (problem === stillTainted) {
+      untaintDueMs ??= waitedMs() + untaintMs;
+      return waitedMs() < untaintDueMs ? problem : undefined;
+    }
     if (problem !== undefined && waitedMs() >= writeDueMs) {
       await refuseBlocked(client, name === fleetName ? layout.fleet.at(-1)!.name : name, waitedMs);
       writeDueMs = waitedMs() + writePauseMs;
