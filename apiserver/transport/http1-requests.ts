@@ -44,7 +44,6 @@ export class Http1Requests {
   readonly #app: FastifyInstance;
   readonly #intake: Intake;
   readonly #options: Http1Options;
-  readonly #arrivals = new WeakMap<IncomingMessage, IncomingRequest>();
   /** the requests whose body is still arriving, each with the number of bytes that its socket had read before */
   readonly #uploads = new InFlight<IncomingMessage, { socket: Socket; before: number }>();
   #batch: (() => void)[] | undefined;
@@ -123,13 +122,9 @@ export class Http1Requests {
     return server;
   }
 
-  #arrivalOf({ raw }: FastifyRequest, reply: FastifyReply): IncomingRequest {
-    let arrival = this.#arrivals.get(raw);
-    if (arrival === undefined) {
-      arrival = arrivalOf(raw, reply.raw);
-      this.#arrivals.set(raw, arrival);
-    }
-    return arrival;
+  /** Keeps the result on the request. A WeakMap would make finished requests survive young garbage collections. */
+  #arrivalOf(request: FastifyRequest & { arrival?: IncomingRequest }, reply: FastifyReply): IncomingRequest {
+    return (request.arrival ??= arrivalOf(request.raw, reply.raw));
   }
 
   /** Decides whether to read the request's body, or to answer without it. */

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
+import { InFlight } from '../../base/in-flight.ts';
 
 export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>;
 
@@ -32,14 +33,14 @@ export interface Outlet {
  * The unfinished responses of each connection. We track them because, when a connection with pipelined requests closes,
  * Node.js emits `close` only on the first response.
  */
-const openAnswers = new WeakMap<Socket, Set<() => void>>();
+const openAnswers = new WeakMap<Socket, InFlight<ResponseOutlet, () => void>>();
 
-function openAnswersOf(socket: Socket): Set<() => void> {
+function openAnswersOf(socket: Socket): InFlight<ResponseOutlet, () => void> {
   const known = openAnswers.get(socket);
   if (known !== undefined) return known;
-  const answers = new Set<() => void>();
+  const answers = new InFlight<ResponseOutlet, () => void>();
   openAnswers.set(socket, answers);
-  socket.once('close', () => answers.forEach((end) => end()));
+  socket.once('close', () => [...answers.values()].forEach((end) => end()));
   return answers;
 }
 
@@ -59,10 +60,10 @@ export class ResponseOutlet implements Outlet {
     const end = (): void => {
       const listeners = this.#onOver ?? [];
       this.#onOver = undefined;
-      answers.delete(end);
+      answers.delete(this);
       for (const listener of listeners) listener();
     };
-    answers.add(end);
+    answers.set(this, end);
     raw.once('close', end);
     if (socket.destroyed) end();
   }
