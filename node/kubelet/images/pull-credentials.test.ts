@@ -16,6 +16,7 @@ void t.test('repositoryOf gives an image its full name', (t) => {
     'index.docker.io/a/b:c': 'docker.io/a/b',
     'a/b@sha256:00': 'docker.io/a/b',
     'localhost/a': 'localhost/a',
+    'MyRegistry/a:1': 'MyRegistry/a',
     'host:5000/a/b:1@sha256:00': 'host:5000/a/b',
   };
   for (const [image, name] of Object.entries(names)) t.equal(repositoryOf(image), name);

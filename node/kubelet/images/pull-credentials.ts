@@ -2,6 +2,7 @@
 import { decodeShape, type Decoded, type Shape } from '../../../base/json-shape.ts';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import type { AuthConfig } from '../../cri/types.ts';
+import { splitName } from '../../images/reference.ts';
 import { secretData } from '../sources/pod-sources.ts';
 
 /** `auth` is `username:password` in base64, and overrides the other two. */
@@ -12,12 +13,8 @@ type Logins = Readonly<Record<string, Login>>;
 /** Returns the full name without a tag: `docker.io/library/nginx` for `nginx:1`. */
 export function repositoryOf(image: string): string {
   const [named = ''] = image.split('@');
-  const name = named.replace(/:[^/:]*$/, '');
-  const first = name.split('/')[0] ?? '';
-  const hasHost = name.includes('/') && (/[.:]/.test(first) || first === 'localhost');
-  const host = hasHost ? first.replace(/^index\.docker\.io$/, 'docker.io') : 'docker.io';
-  const path = hasHost ? name.slice(first.length + 1) : name;
-  return `${host}/${host === 'docker.io' && !path.includes('/') ? 'library/' : ''}${path}`;
+  const { registry, repository } = splitName(named.replace(/:[^/:]*$/, ''));
+  return `${registry}/${repository}`;
 }
 
 /** Reads the logins from `.dockerconfigjson` or the legacy `.dockercfg`. Errors never include the secret's data. */
@@ -106,7 +103,7 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 
 /**
  * Returns the credentials for an image, most specific first. Returns all matches, as some logins may be outdated. Omits
- * `serverAddress`: runtimes require it to equal the registry's host, and for Docker Hub logins it does not.
+ * `serverAddress`, because runtimes require it to equal the registry's host, and Docker Hub logins use another host.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>
