@@ -131,6 +131,19 @@ const cases: readonly Case[] = [
     what: 'cannot start: no node has enough free cpu',
     field: 'spec.containers.1.resources',
   },
+  {
+    name: 'a pod that requests more than the node that it selects has',
+    pod: {
+      ...pending('0/2 nodes are available: 1 Insufficient cpu.'),
+      spec: { nodeSelector: { size: '2' }, containers: [{ name: 'a', resources: { requests: { cpu: '4' } } }] },
+    },
+    events: ['2', '8'].map((cpu) => ({
+      ...objectOf('v1/Node', cpu),
+      metadata: { name: cpu, uid: cpu, labels: { size: cpu } },
+      status: { allocatable: { cpu } },
+    })),
+    what: 'cannot start: it requests more cpu than any suitable node has',
+  },
   { name: 'a program that crashes', ...crashing, last: ended(3), what: 'keeps crashing with exit code 3' },
   {
     name: 'a program that exits with code 0',

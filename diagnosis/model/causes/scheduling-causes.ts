@@ -53,13 +53,13 @@ const lateRules: readonly Rule[] = [
   ],
   [
     /pod anti-affinity/,
-    'each node has a pod that its anti-affinity avoids',
+    'its anti-affinity conflicts with a pod on every suitable node',
     'Make the podAntiAffinity preferred, run fewer replicas, or add a node. A rollout needs a spare node, or maxUnavailable: 1.',
     'spec.affinity.podAntiAffinity',
   ],
   [
     /pod affinity/,
-    'no node has a pod that its affinity requires',
+    'its affinity requires a pod that runs on no suitable node',
     'Start that pod, or correct the labels and the topologyKey of the podAffinity.',
     'spec.affinity.podAffinity',
   ],
@@ -110,7 +110,12 @@ const amountText = (resource: string, amount: number): string => {
     : `${amount} ${resource}`;
 };
 
-function resourceCause(pod: Pod, resource: string, nodes: readonly Node[]): Cause {
+const blockingTaint = (pod: Pod, { spec }: Node): ReturnType<typeof untoleratedTaint> =>
+  untoleratedTaint(spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
+
+function resourceCause(pod: Pod, resource: string, all: readonly Node[]): Cause {
+  const nodes = all.filter(nodeSelectionOf(pod)).filter((node) => blockingTaint(pod, node) === undefined);
+  const noun = nodes.length === all.length ? 'node' : 'suitable node';
   const wanted = podRequests(pod)[resource] ?? 0;
   const most = Math.max(0, ...nodes.map(({ status }) => amountOf(resource, status?.allocatable?.[resource] ?? '0')));
   const why = `It requests ${amountText(resource, wanted)}.`;
@@ -119,21 +124,21 @@ function resourceCause(pod: Pod, resource: string, nodes: readonly Node[]): Caus
   const more = { field: largest && requestOf(largest) > 0 ? `${path}.resources` : 'spec' };
   if (nodes.length === 0 || wanted <= most)
     return bad(
-      `${effect}no node has enough free ${resource}`,
+      `${effect}no ${noun} has enough free ${resource}`,
       why,
       'Lower its request or those of other pods, or add a node.',
       more,
     );
   if (most === 0)
     return bad(
-      `${effect}no node offers ${resource}`,
+      `${effect}no ${noun} offers ${resource}`,
       why,
       guess('Correct the name of the resource, or install its device plugin.'),
       more,
     );
   return bad(
-    `${effect}it requests more ${resource} than any node has`,
-    `${why} The largest node has ${amountText(resource, most)}.`,
+    `${effect}it requests more ${resource} than any ${noun} has`,
+    `${why} The largest ${noun} has ${amountText(resource, most)}.`,
     'Lower the request and check its unit, or add a larger node.',
     more,
   );
@@ -177,7 +182,7 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
 export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
   const selected = nodes.filter(nodeSelectionOf(pod));
   const tainted = selected.flatMap((node) => {
-    const taint = untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
+    const taint = blockingTaint(pod, node);
     return taint === undefined ? [] : [{ node, taint }];
   });
   // taints are not the cause if the pod tolerates all taints of some selected node
