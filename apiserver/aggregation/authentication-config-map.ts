@@ -6,7 +6,7 @@ const namespace = 'kube-system';
 const name = 'extension-apiserver-authentication';
 
 interface Settings extends Pick<AuthSettings, 'clientCa' | 'requestHeader'> {
-  /** `latest` returns the reloaded CAs */
+  /** `latest` returns the CA certificates as last read from their files. If it has none, the configured ones apply */
   readonly tls?: { readonly latest?: () => { clientCa?: string; requestHeaderCa?: string } | undefined };
 }
 

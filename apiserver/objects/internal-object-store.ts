@@ -17,7 +17,7 @@ import { inRequestedVersion } from './stored-version.ts';
 
 /** The maximum number of cached lists of one resource. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
-/** How long a list waits for a cache that is being filled. Without the wait, clients get a 503 and pause for a second. */
+/** How long a list waits for a cache that is being filled. Otherwise clients get a 503, and pause for a second. */
 const fillTimeoutMs = 1_000;
 
 type WithMetadata = Pick<KubeObject, 'metadata'>;

@@ -50,7 +50,7 @@ export class ExecTranslator {
   #clientClosed(code: number): void {
     const close = (): void => void this.#upstream.destroy();
     if (this.#upstream.destroyed) return;
-    // the node has yet to read the client's last input
+    // give the node time to read the client's last input, but only briefly after a broken connection or in a terminal
     const timeoutMs = code === brokenConnection || this.#options.tty ? afterBreakMs : lastBytesMs;
     this.#upstream.once('close', startTimer(timeoutMs, close, false)).resume();
     this.#spdy.closeWhenRead();

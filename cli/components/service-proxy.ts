@@ -21,7 +21,10 @@ export async function runProxy(values: FlagValues): Promise<void> {
   exitOnUncaughtError(log);
   noteIgnored(foreignProxyFlags, values, log);
   if (ignored.length > 0)
-    log.info({ fields: ignored }, 'these fields of --config, or flags that it overrides, have no effect');
+    log.info(
+      { fields: ignored },
+      'ignoring unsupported fields of the --config file, and flags that the file overrides',
+    );
   const client = clientOf(kubeconfig, 'kuorum-proxy');
   const { installedMode } = await import('../../node/proxy/choose-backend.ts');
   const { ProxyMetrics, serveMetrics } = await import('../../node/proxy/proxy-metrics.ts');

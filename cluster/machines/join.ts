@@ -52,7 +52,7 @@ const dialMs = 10_000;
 const answerMs = 90_000;
 
 const askInviter = <T>(identity: Identity, token: Token, request: Request): Promise<T> =>
-  longWaits.during('the machine that has invited this one', callInviter<T>(identity, token, request));
+  longWaits.during('the inviting machine', callInviter<T>(identity, token, request));
 
 async function callInviter<T>(identity: Identity, token: Token, request: Request): Promise<T> {
   const socket = await dialMachine(identity, token.key, token, dialMs).catch((error: unknown) => {
@@ -60,7 +60,7 @@ async function callInviter<T>(identity: Identity, token: Token, request: Request
       systemClock.nowMs() > token.untilMs
         ? `The token expired at ${rfc3339(token.untilMs)}. Get a new one with \`kuorum invite\``
         : `Check that its cluster runs, and that its firewall allows incoming connections to TCP port ${token.port}`;
-    throw new UserError(`cannot reach the machine that has invited this one (${messageOf(error)}). ${advice}`);
+    throw new UserError(`cannot reach the inviting machine (${messageOf(error)}). ${advice}`);
   });
   sendMessage(socket, request);
   return readAnswer<T>(socket, answerMs).catch((error: unknown) => {
@@ -95,7 +95,9 @@ async function checkOffer(
     isOwnKey(key) || isDeepStrictEqual(value, valueAt(config, key)) ? [] : key,
   );
   if (overridden.length > 0)
-    say(`The cluster's settings override ${basename(own.origin?.file ?? '')}: ${overridden.join(', ')}`);
+    say(
+      `Ignoring these keys of ${basename(own.origin?.file ?? '')}, because the cluster sets them: ${overridden.join(', ')}`,
+    );
   const layout = layoutOf({ ...config, machines: { ...table, own: identity.key } });
   const steps = planJoin({
     config: layout.config,
@@ -147,7 +149,7 @@ export async function describeJoin(options: JoinOptions, say: ReportProgress): P
     const { layout, listening, steps } = await checkOffer(identity, request, options, say);
     await withPort(identity, listening, (place) => askInviter(identity, token, { ...request, ...place }));
     const parts = [...layout.replicas, ...layout.nodes].map(({ name }) => name).join(', ') || 'no replica or node';
-    return [`enter the table of machines as ${machineName(options)}, with ${parts}`, ...steps.map(stepText)];
+    return [`join the cluster as the machine ${machineName(options)}, with ${parts}`, ...steps.map(stepText)];
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -48,7 +48,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     b.firewall();
     t.match(
       await b.ok(`${line} --dry-run`),
-      /enter the table of machines as b, with replica-4[^]*nothing was changed$/,
+      /join the cluster as the machine b, with replica-4[^]*nothing was changed$/,
     );
     t.equal(await filesOf(b), '');
     t.notMatch(await a.ok('kuorum status'), /^b /m);

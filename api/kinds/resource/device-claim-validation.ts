@@ -153,6 +153,7 @@ function validateConstraint(constraint: DeviceConstraint, path: string, names: R
   const found = (['matchAttribute', 'distinctAttribute'] as const).filter((key) => constraint[key] !== undefined);
   errors.push(...found.flatMap((key) => validateFullName(constraint[key] ?? '', `${path}.${key}`)));
   if (found.length > 0) return errors;
+  // Kubernetes uses this text although neither field is set
   const why = 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set';
   return [...errors, required(path, why)];
 }

@@ -6,8 +6,8 @@ import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
 
 /**
- * Lets pods scrape the replicas' metrics. Each replica has an address in the nodes' network. This process must run in
- * that network: it listens on the metrics ports of those addresses, and relays to the replicas' monitoring sockets.
+ * Lets pods scrape the replicas' metrics. Each replica has an address in the nodes' network. Call this from a process
+ * in that network. It listens on the metrics ports of those addresses, and relays to the replicas' monitoring sockets.
  */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];

@@ -14,7 +14,7 @@ import type { StoredState } from './stored-state.ts';
 /** The TTL of restored events, the same as the default for new ones. */
 export const eventSeconds = 3600;
 const eventLease = 1n;
-/** Ends the error for an etcd data directory. It points to the CLI: the JavaScript API cannot skip the hash check. */
+/** Appended to the error for an etcd data directory. The library cannot skip the hash check, so it names the CLI. */
 const restoreAdvice = ' with the command `kuorum restore --skip-hash-check`';
 
 /** Writes the objects into a file from which new clusters can start. The file has etcd's snapshot format. */

@@ -19,7 +19,7 @@ const writePauseMs = 5000;
 /** A webhook may run in a pod that is still starting, so it may be down for this long. */
 const webhookStartMs = 30_000;
 
-/** A new node is tainted until a controller has seen that it is ready. That controller may be off, so the wait is short. */
+/** How long to wait until a controller removes a ready node's taint. It is short, because the controller may be off. */
 const untaintMs = 1000;
 const stillTainted = 'the node still has the taint node.kubernetes.io/not-ready';
 

@@ -1,5 +1,6 @@
 /**
- * The only steps that add and remove store members. An interrupted change resumes from its role in membership.json:
+ * The only steps that add and remove store members. membership.json records a replica's role (`joins` or `leaves`), so
+ * that an interrupted change can resume. These are the stages of each role:
  *
  *     joins   ──▶  learner  ──▶  started  ──▶  all have caught up  ──▶  voter
  *     leaves  ──▶  its API server ends  ──▶  its member is removed  ──▶  stopped  ──▶  its data is deleted or set aside
@@ -145,7 +146,7 @@ interface Removal {
   replica: string;
   /** what happens to the data. `elsewhere`: the data is on another machine, so the step only removes the member */
   data: 'delete' | 'set-aside' | 'elsewhere';
-  /** the replica's role after the step. With `gone`, it keeps the role `leaves` until it is dropped from the layout */
+  /** the replica's next role, or `gone` if it leaves for good. Its role then stays `leaves` until the step `forget` */
   next: 'gone' | 'removed' | 'joins';
   /** a description of the data damage, if the member is removed in order to heal the replica */
   damage?: string;
@@ -173,8 +174,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // `kuorum up` starts replicas with the role `leaves`, in case their vote is needed. A replica with lost or damaged
-    // data must never vote again, so it does not get that role here
+    // `kuorum up` also starts a replica whose role is `leaves`, in case its vote is needed. A replica with lost or
+    // damaged data must never vote again, so it does not get that role here
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);
@@ -230,7 +231,7 @@ export const forget: StepKind<{ replicas: readonly string[] }> = {
 /** Makes one replica the only member. It takes no lease for this change, because taking one needs a majority. */
 export const continueAlone: StepKind<{ replica: string; highestTerm: number; lost: readonly string[] }> = {
   text: ({ replica, lost }) =>
-    `keep a copy of the data of ${replica}, raise its revision, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,
+    `copy the data of ${replica}, raise the store's revision, and make ${replica} the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,
   perform({ replica, highestTerm }, { layout, say }) {
     keepCopy(replicaNamed(layout, replica).dir, say);
     return doWork(layout, { kind: 'recover', replica, highestTerm }, say);

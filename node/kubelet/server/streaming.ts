@@ -1,17 +1,17 @@
 /** Serves exec, attach and portForward: asks the runtime for a streaming URL, and proxies the client to that URL. */
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { allContainerStatuses } from '../../../api/pods/containers.ts';
+import { allContainers, allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { sandboxState } from '../../cri/types.ts';
+import { podLabels } from '../plan/observed-pod.ts';
 import { type KubeletRequest, type ServedNode, answerText } from './kubelet-request.ts';
 import { runtimeIdOf } from './log-container.ts';
 
 const runtimeTimeoutMs = 30_000;
-const podUidLabel = 'io.kubernetes.pod.uid';
 
 /** The HTTP status for each gRPC error code, as in cri-streaming. All other errors get 500. */
 const httpCodes: Readonly<Record<number, number>> = {
@@ -80,10 +80,7 @@ const openAttach: Opener = async ({ options, parts, query }) => {
     throw new StreamingError(500, `container ${name} not found in pod ${full}`);
   }
   // the container's spec, not the request, decides whether its process has a terminal
-  const spec = [pod.spec?.containers, pod.spec?.initContainers, pod.spec?.ephemeralContainers]
-    .flatMap((list) => list ?? [])
-    .find((each) => each.name === name);
-  const tty = spec?.tty === true;
+  const tty = allContainers(pod).find((each) => each.name === name)?.tty === true;
   const streams = { ...streamsOf(query), tty };
   const containerId = runtimeIdOf(container.containerID ?? '');
   const request = { containerId, ...streams, stderr: streams.stderr && !tty };
@@ -92,7 +89,7 @@ const openAttach: Opener = async ({ options, parts, query }) => {
 
 const openPortForward: Opener = async ({ options, parts, query }) => {
   const { metadata } = await podOf(options, parts);
-  const filter = { labelSelector: { [podUidLabel]: metadata?.uid ?? '' }, state: { state: sandboxState.ready } };
+  const filter = { labelSelector: { [podLabels.uid]: metadata?.uid ?? '' }, state: { state: sandboxState.ready } };
   const [sandbox] = (await options.cri.call('ListPodSandbox', { filter })).items;
   if (sandbox === undefined) {
     throw new StreamingError(500, `pod not found (${JSON.stringify(`${metadata?.name}_${metadata?.namespace}`)})`);

@@ -88,7 +88,10 @@ function requested(mount: Mount): OciMount {
 
 const depthOf = ({ destination }: OciMount): number => destination.split('/').filter(Boolean).length;
 
-/** Returns a container's mounts, parent paths first. The pod's mounts replace the default mounts at the same paths. */
+/**
+ * Returns a container's mounts: those of the system, then the others with parent paths first. The pod's mounts replace
+ * the default mounts at the same paths.
+ */
 export function containerMounts(config: ContainerConfig, files: PodFiles, rights: MountRights): OciMount[] {
   const security = config.linux?.securityContext;
   const bind = (destination: string, source: string, isReadOnly: boolean): OciMount => ({

@@ -27,7 +27,7 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
-/** Makes traffic between pods of one node pass through the node's routing, so that the Service rules apply to it. */
+/** Turns forwarding on, and ICMP redirects off. Redirects would let pods of one node bypass the Service rules. */
 const routingV4 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/conf/all/send_redirects

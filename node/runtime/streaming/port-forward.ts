@@ -16,7 +16,7 @@ const loopback = ['127.0.0.1', '::1'];
  */
 const lastAnswerMs = 5000;
 
-/** How long the first stream of a connection waits for the second, as in Kubernetes. */
+/** A connection has a data stream and an error stream. One waits this long for the other, as in Kubernetes. */
 const partnerMs = 30_000;
 
 interface PodNetwork {

@@ -50,7 +50,8 @@ const ownNonces = new Set<string>();
  *     A: claims, lists, sees only itself: holds        B: claims, lists, sees A: removes its own claim, gives up
  *
  * Two processes cannot both hold the lock: each lists the directory after writing its claim, so the later one
- * sees the earlier claim. That holds only within one PID namespace; beyond it, LevelDB's own lock protects a store.
+ * sees the earlier claim. This works only within one PID namespace, because a process in another one looks dead. In
+ * that case only LevelDB's own lock protects a store.
  */
 export async function lockDataDir(dir: string): Promise<DataDirLock> {
   try {
