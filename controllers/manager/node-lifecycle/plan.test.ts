@@ -90,6 +90,15 @@ void t.test('planEvictions starts evictions node by node, and allows none if all
     'nodes that already have the eviction taint keep it',
   );
   test.strictSame(names([a, b]), [], 'no evictions if all nodes are down');
+  const inOldZone = (each: Node): Node => ({
+    ...each,
+    metadata: { ...each.metadata, labels: { 'failure-domain.beta.kubernetes.io/zone': each.metadata?.name ?? '' } },
+  });
+  test.strictSame(
+    names([inOldZone(a), inOldZone(b), ok]),
+    ['a', 'b'],
+    'zones with the deprecated label have a rate each',
+  );
   const excluded = (each: Node): Node => ({
     ...each,
     metadata: { ...each.metadata, labels: { ...each.metadata?.labels, 'node.kubernetes.io/exclude-disruption': '' } },

@@ -33,7 +33,10 @@ export interface EvictionPlan {
 
 function zoneOf(node: Node): string {
   const labels = node.metadata?.labels ?? {};
-  return `${labels['topology.kubernetes.io/region'] ?? ''}:${labels['topology.kubernetes.io/zone'] ?? ''}`;
+  // the deprecated label wins, as in Kubernetes' GetZoneKey
+  const valueOf = (name: string): string =>
+    labels[`failure-domain.beta.kubernetes.io/${name}`] ?? labels[`topology.kubernetes.io/${name}`] ?? '';
+  return `${valueOf('region')}:${valueOf('zone')}`;
 }
 
 const countsForHealth = ({ metadata }: Node): boolean =>
