@@ -92,13 +92,17 @@ export interface ListOptions {
   readonly timeoutSeconds: number | undefined;
 }
 
-function numberOf(ctx: RequestContext, name: string): number | undefined {
-  const text = ctx.query.get(name) ?? '';
-  if (text === '') return undefined;
-  const isNumber = /^-?[0-9]+$/.test(text);
+/** Parses an integer parameter as Go does. Throws 400 if the text is not a 64-bit integer. */
+export function integerOf(text: string): number {
+  const isNumber = /^[+-]?[0-9]+$/.test(text);
   if (isNumber && BigInt.asIntN(64, BigInt(text)) === BigInt(text)) return Number(text);
   const why = isNumber ? 'value out of range' : 'invalid syntax';
   throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`);
+}
+
+function numberOf({ query }: RequestContext, name: string): number | undefined {
+  const text = query.get(name);
+  return text ? integerOf(text) : undefined;
 }
 
 /** Reads the parameter `resourceVersion`. Returns undefined if it is empty. */

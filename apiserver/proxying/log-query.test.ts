@@ -11,6 +11,7 @@ void t.test('logQueryOf passes the options on to the kubelet', async (t) => {
 
 void t.test('logQueryOf refuses invalid options with Kubernetes’ messages', async (t) => {
   const cases: [query: string, code: number, message: RegExp][] = [
+    ['tailLines=9223372036854775808', 400, /value out of range$/],
     ['tailLines=x', 400, /^strconv.ParseInt: parsing "x": invalid syntax$/],
     ['sinceTime=2026-02-30T00:00:00Z', 400, /^parsing time "2026-02-30T00:00:00Z": day out of range$/],
     ['sinceTime=yesterday', 400, /^parsing time "yesterday" as "2006-01-02T15:04:05Z07:00"/],

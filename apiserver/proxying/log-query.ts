@@ -3,6 +3,7 @@ import { forbidden, invalid, type FieldError } from '../../api/meta/field-error.
 import { newBadRequest, newInvalid } from '../../api/meta/status.ts';
 import { formatMicroTime, parseTime } from '../../api/meta/time.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { integerOf } from '../endpoints/request-options.ts';
 import { isTrue } from '../request/request-info.ts';
 
 export interface LogQuery {
@@ -14,9 +15,7 @@ export interface LogQuery {
 
 function wholeNumber(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name);
-  if (text === null) return undefined;
-  if (/^[+-]?\d+$/.test(text)) return Number(text);
-  throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
+  return text === null ? undefined : integerOf(text);
 }
 
 function timeOf(query: URLSearchParams): string | undefined {

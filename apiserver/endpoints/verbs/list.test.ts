@@ -24,6 +24,7 @@ void t.test('list', async (t) => {
 
   await t.test('all pages of a list show the same resourceVersion despite later writes', async (t) => {
     const first = await get('limit=2');
+    t.equal((await get('limit=%2B2')).items.length, 2, 'a plus sign is allowed, as in Go');
     t.equal(namesOf(first), 'ab');
     t.equal(first.metadata.remainingItemCount, 3);
     await admin.request('DELETE', `${path}/c`);
