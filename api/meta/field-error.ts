@@ -125,8 +125,10 @@ export function newErrors(errors: FieldError[], known: readonly FieldError[]): F
   return errors.filter((error) => !texts.has(errorText(error)));
 }
 
-/** Returns the text of a single error, or `[a, b]` for several, without duplicates. */
-export function aggregateText(errors: readonly FieldError[]): string {
-  const texts = [...new Set(errors.map(errorText))];
+/** Returns a single message as it is, or `[a, b]` for several, without duplicates (Kubernetes' NewAggregate). */
+export function aggregateMessages(messages: readonly string[]): string {
+  const texts = [...new Set(messages)];
   return texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`;
 }
+
+export const aggregateText = (errors: readonly FieldError[]): string => aggregateMessages(errors.map(errorText));

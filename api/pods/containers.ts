@@ -20,6 +20,11 @@ export const allContainerStatuses = ({ status = {} }: Pod): ContainerStatus[] =>
     (all) => all ?? [],
   );
 
+export function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] {
+  const names = spec?.initContainers?.filter(isSidecar).map(({ name }) => name) ?? [];
+  return status?.initContainerStatuses?.filter(({ name }) => names.includes(name)) ?? [];
+}
+
 /** Returns all containers of a pod with their paths. */
 export function containersOf(spec: PodSpec, path: string): readonly (readonly [container: Container, path: string])[] {
   return containerLists.flatMap((list) =>

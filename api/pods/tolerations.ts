@@ -1,4 +1,4 @@
-import type { Taint, Toleration } from '../types/core-v1.ts';
+import type { Node, Taint, Toleration } from '../types/core-v1.ts';
 
 const int64 = /^[+-]?[0-9]{1,19}$/;
 
@@ -32,3 +32,8 @@ export const untoleratedTaint = (
   effects: readonly string[],
 ): Taint | undefined =>
   taints?.find((taint) => effects.includes(taint.effect) && !tolerations?.some((t) => tolerates(t, taint)));
+
+/** Administrators set this taint on a node once nothing runs there any more. */
+export const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
+
+export const hasTaint = ({ spec }: Node, key: string): boolean => spec?.taints?.some((t) => t.key === key) === true;

@@ -1,20 +1,18 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { timeMsOf } from '../../api/meta/time.ts';
+import {
+  bootstrapTokenNamespace,
+  bootstrapTokenType,
+  remainingMs,
+  secretText,
+} from '../../api/meta/bootstrap-token.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';
+import type { Secret } from '../../api/types/core-v1.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 
 const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
-const namespace = 'kube-system';
 const defaultGroup = 'system:bootstrappers';
-const secretType = 'bootstrap.kubernetes.io/token';
-
-function textOf(secret: KubeObject, key: string): string {
-  const value = (secret['data'] as Record<string, string> | undefined)?.[key];
-  return value === undefined ? '' : Buffer.from(value, 'base64').toString('utf8');
-}
 
 const same = (a: string, b: string): boolean =>
   a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b));
@@ -23,8 +21,8 @@ const same = (a: string, b: string): boolean =>
  * Returns the token's user groups, sorted. Returns undefined if any group is not allowed for bootstrap tokens; such a
  * token is invalid.
  */
-function groupsOf(secret: KubeObject): string[] | undefined {
-  const extra = textOf(secret, 'auth-extra-groups');
+function groupsOf(secret: Secret): string[] | undefined {
+  const extra = secretText(secret, 'auth-extra-groups');
   const groups = extra === '' ? [] : extra.split(',');
   if (!groups.every((group) => groupPattern.test(group))) return undefined;
   return [...new Set([defaultGroup, ...groups])].sort();
@@ -44,20 +42,16 @@ export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   }
 
   async authenticateToken(token: string): Promise<User | undefined> {
-    const [, id = '', secretText = ''] = tokenPattern.exec(token) ?? [];
+    const [, id = '', given = ''] = tokenPattern.exec(token) ?? [];
     if (id === '') return undefined;
-    const secret = await this.#store.get('', 'secrets', namespace, `bootstrap-token-${id}`);
+    const secret = (await this.#store.get('', 'secrets', bootstrapTokenNamespace, `bootstrap-token-${id}`)) as
+      | Secret
+      | undefined;
     if (secret === undefined || secret.metadata?.deletionTimestamp !== undefined) return undefined;
-    if (secret['type'] !== secretType || !same(textOf(secret, 'token-secret'), secretText)) return undefined;
-    if (textOf(secret, 'token-id') !== id || this.#isExpired(secret)) return undefined;
-    if (textOf(secret, 'usage-bootstrap-authentication') !== 'true') return undefined;
+    if (secret.type !== bootstrapTokenType || !same(secretText(secret, 'token-secret'), given)) return undefined;
+    if (secretText(secret, 'token-id') !== id || remainingMs(secret, this.#nowMs()) === 0) return undefined;
+    if (secretText(secret, 'usage-bootstrap-authentication') !== 'true') return undefined;
     const groups = groupsOf(secret);
     return groups && { name: `system:bootstrap:${id}`, groups };
-  }
-
-  /** An invalid time counts as expired. */
-  #isExpired(secret: KubeObject): boolean {
-    const text = textOf(secret, 'expiration');
-    return text !== '' && !(timeMsOf(text) > this.#nowMs());
   }
 }

@@ -77,7 +77,7 @@ function routesOf(result: unknown): unknown {
 
 const ignored = (): undefined => undefined;
 
-/** For each method of each part, the function that checks its result. It also gets the call's first argument. */
+/** One check for each provider method. A check gets the method's result and the method's first argument. */
 export const resultChecks = {
   instances: { exists: booleanOf, isShutDown: booleanOf, metadata: metadataOf },
   loadBalancers: { get: statusOf, ensure: ensuredStatusOf, update: ignored, delete: ignored },

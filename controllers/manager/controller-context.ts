@@ -1,6 +1,6 @@
 import type { EventRecorder } from '../../client/events.ts';
 import type { InformerFactory } from '../../client/informer.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { type KubeClient, type KubeObject, type Lister } from '../../client/types.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -91,4 +91,9 @@ export type ControllerFactory = (context: ControllerContext) => Controller;
 export function splitKey(key: string): { namespace: string; name: string } {
   const slash = key.indexOf('/');
   return slash === -1 ? { namespace: '', name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) };
+}
+
+export function getByKey<T extends KubeObject>(lister: Lister<T>, key: string): T | undefined {
+  const { namespace, name } = splitKey(key);
+  return lister.get(name, namespace);
 }

@@ -2,7 +2,7 @@ import type { LabelMatcher } from '../../api/meta/labels.ts';
 import { StoredTimes, type CorrectTime } from '../../base/time/stored-times.ts';
 import { keyOf, type Informer, type KubeObject, type ResourceRef } from '../../client/types.ts';
 import type { Requeue } from '../../client/work-queue.ts';
-import { splitKey, type ControllerContext } from './controller-context.ts';
+import { type ControllerContext, getByKey } from './controller-context.ts';
 import { keyReconciler, type KeyReconcilerOptions, type Reconciler } from './key-reconciler.ts';
 import { Owners } from './owners.ts';
 import { informerOf, watch, type Selection, type Source } from './watch.ts';
@@ -70,10 +70,6 @@ export function reconciler<T extends KubeObject>(
   };
   const informer = informerOf(context.informers, selection);
   const owners = new Owners(informer, matcherOf);
-  const find = (key: string): T | undefined => {
-    const { namespace, name } = splitKey(key);
-    return informer.lister.get(name, namespace);
-  };
   return keyReconciler(context, {
     listKeys: () => (rest.resyncMs === undefined ? [] : informer.lister.list().map(keyOf)),
     ...rest,
@@ -87,14 +83,14 @@ export function reconciler<T extends KubeObject>(
       ),
     ],
     async reconcile(key, signal) {
-      const object = find(key);
+      const object = getByKey(informer.lister, key);
       if (object === undefined) return gone?.(key);
       if (only?.(object) === false) return undefined;
       try {
         return await reconcile(object, key, signal, times.of(key));
       } finally {
         // If the object was deleted during the run, forget it again: the run may have stored new state for it.
-        if (find(key)?.metadata?.uid !== object.metadata?.uid) forget(key);
+        if (getByKey(informer.lister, key)?.metadata?.uid !== object.metadata?.uid) forget(key);
       }
     },
   });

@@ -1,4 +1,5 @@
 import { triggerAnnotation } from '../../api/meta/annotations.ts';
+import { conditionOf } from '../../api/meta/conditions.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
 import { keyOf, type KubeObject } from '../../client/types.ts';
 
@@ -8,8 +9,7 @@ interface Seen {
   readonly pods: ReadonlyMap<string, string>;
 }
 
-const readySince = ({ status }: Pod): string =>
-  status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
+const readySince = (pod: Pod): string => conditionOf(pod, 'Ready')?.lastTransitionTime ?? '';
 
 /**
  * Finds the time of the change that triggered an update of Endpoints or EndpointSlices. Monitoring uses it to measure

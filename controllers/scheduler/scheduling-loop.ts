@@ -2,6 +2,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Random } from '../../base/random.ts';
+import { nextTurn } from '../../base/time/slices.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { keyOf, type KubeClient } from '../../client/types.ts';
@@ -133,7 +134,7 @@ export class SchedulingLoop {
         if (extenders.length === 0) this.#tryDecide(next);
         else await this.#tryDecideWith(extenders, next);
       }
-      if (++decisions % decisionsPerTurn === 0) await new Promise((resolve) => setImmediate(resolve));
+      if (++decisions % decisionsPerTurn === 0) await nextTurn();
     }
     cancelFlush();
     signal.removeEventListener('abort', onAbort);

@@ -28,7 +28,9 @@ const localhostRetryMs = 10_000;
 
 const whyText = (code: string | undefined): string => {
   if (code === 'EACCES' || code === 'EPERM') return 'this machine lets only root open the port';
-  return code === 'EADDRINUSE' ? 'another program on this machine uses the port' : `it could not be opened: ${code}`;
+  return code === 'EADDRINUSE'
+    ? 'another program on this machine uses the port'
+    : `the port could not be opened: ${code}`;
 };
 
 /**

@@ -1,14 +1,13 @@
 import { isReady } from '../../../api/meta/conditions.ts';
+import { hasTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Taint } from '../../../api/types/core-v1.ts';
-import { uninitializedTaint } from '../node/plan.ts';
+import { isUninitialized } from '../node/plan.ts';
 
 export const shutdownTaint = 'node.cloudprovider.kubernetes.io/shutdown';
 
-const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === shutdownTaint) === true;
-
 /** True for an initialized node that is not ready or has the shutdown taint. The controller checks only such nodes. */
 export const needsCheck = (node: Node): boolean =>
-  (!isReady(node) || isTainted(node)) && !node.spec?.taints?.some(({ key }) => key === uninitializedTaint);
+  (!isReady(node) || hasTaint(node, shutdownTaint)) && !isUninitialized(node);
 
 export type LifecycleAction = 'none' | 'delete' | { readonly taints: readonly Taint[] };
 
@@ -16,8 +15,8 @@ export type LifecycleAction = 'none' | 'delete' | { readonly taints: readonly Ta
 export function planLifecycle(node: Node, machine: 'runs' | 'off' | 'gone'): LifecycleAction {
   const taints = node.spec?.taints ?? [];
   const others = taints.filter(({ key }) => key !== shutdownTaint);
-  if (isReady(node)) return isTainted(node) ? { taints: others } : 'none';
+  if (isReady(node)) return hasTaint(node, shutdownTaint) ? { taints: others } : 'none';
   if (machine === 'gone') return 'delete';
-  if (machine === 'runs' || isTainted(node)) return 'none';
+  if (machine === 'runs' || hasTaint(node, shutdownTaint)) return 'none';
   return { taints: [...others, { key: shutdownTaint, effect: 'NoSchedule' }] };
 }

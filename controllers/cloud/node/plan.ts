@@ -5,12 +5,12 @@
  */
 import type { Node, NodeAddress, NodeSpec } from '../../../api/types/core-v1.ts';
 import { isDeepStrictEqual } from 'node:util';
+import { hasTaint } from '../../../api/pods/tolerations.ts';
 import type { InstanceMetadata } from '../provider.ts';
 
 export const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
 
-export const isUninitialized = ({ spec }: Node): boolean =>
-  spec?.taints?.some(({ key }) => key === uninitializedTaint) === true;
+export const isUninitialized = (node: Node): boolean => hasTaint(node, uninitializedTaint);
 
 /** True while the node has the uninitialized taint or no providerID. */
 export const needsMetadata = (node: Node): boolean => isUninitialized(node) || !node.spec?.providerID;

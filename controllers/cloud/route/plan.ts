@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { podRangesOf } from '../../../api/pods/pod-ranges.ts';
 import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
 import type { Route } from '../provider.ts';
@@ -30,7 +31,7 @@ export function planRoutes(
  * scheduled there. Returns undefined if the node's condition is already correct, or if it has no pod CIDR yet.
  */
 export function networkCondition(node: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
-  const before = node.status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
+  const before = conditionOf(node, 'NetworkUnavailable');
   const wanted = hasRoute ? 'False' : 'True';
   if (before?.status === wanted || podRangesOf(node).length === 0) return undefined;
   const [reason, message] = hasRoute

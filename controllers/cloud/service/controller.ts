@@ -4,7 +4,7 @@ import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder, EventType } from '../../../client/events.ts';
 import { nodes, services } from '../../../client/resources.ts';
 import { keyOf, type Lister, type ResourceClient } from '../../../client/types.ts';
-import { splitKey, type Controller, type ControllerContext } from '../../manager/controller-context.ts';
+import { type Controller, type ControllerContext, getByKey } from '../../manager/controller-context.ts';
 import { reconciler } from '../../manager/reconciler.ts';
 import { changed, watch } from '../../manager/watch.ts';
 import type { LoadBalancers } from '../provider.ts';
@@ -96,8 +96,7 @@ class ServiceBalancers {
     const all = this.#nodes.list();
     return keys.flatMap((key) => {
       const known = this.#known.get(key);
-      const { namespace, name } = splitKey(key);
-      const service = this.#services.get(name, namespace);
+      const service = getByKey(this.#services, key);
       return service && known?.nodes !== undefined && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
     });
   }

@@ -1,4 +1,5 @@
 import { isReady } from '../../../api/meta/conditions.ts';
+import { hasTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Service } from '../../../api/types/core-v1.ts';
 
 export const balancerFinalizer = 'service.kubernetes.io/load-balancer-cleanup';
@@ -30,7 +31,7 @@ export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
     (node) =>
       !node.metadata?.deletionTimestamp &&
       node.metadata?.labels?.[excludedLabel] === undefined &&
-      !node.spec?.taints?.some(({ key }) => key === leavingTaint) &&
+      !hasTaint(node, leavingTaint) &&
       (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
   );
 

@@ -18,7 +18,7 @@ export interface AttachState {
   readonly holders: ReadonlyMap<string, VolumeAttachment>;
 }
 
-/** Says why the pod's attachment makes no progress, if we know. It names no pods of other namespaces. */
+/** Says why the pod's attachment makes no progress, if we know. The text names no pods of other namespaces. */
 function obstacleOf(name: string, pod: Pod, { wanted, attachmentNamed, holders }: AttachState): string | undefined {
   const holder = holders.get(name);
   if (!holder) return attachmentNamed(name)?.status?.attachError?.message;

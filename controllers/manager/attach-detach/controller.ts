@@ -11,6 +11,7 @@ import type { CSIDriver, VolumeAttachment } from '../../../api/types/storage-v1.
 import { isReady } from '../../../api/meta/conditions.ts';
 import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import { hasTaint, outOfServiceTaint } from '../../../api/pods/tolerations.ts';
 import { elapsedMs } from '../../../base/clock.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
@@ -73,9 +74,6 @@ function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment
 /** How long we wait for a NotReady node to unmount an unneeded volume before we detach it anyway. */
 const unmountMsMax = 6 * 60_000;
 
-const isOutOfService = ({ spec }: Node): boolean =>
-  (spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
-
 /** True if the node's kubelet leaves attaching to this controller. */
 const isManaged = (node: Node | undefined): boolean =>
   node?.metadata?.annotations?.['volumes.kubernetes.io/controller-managed-attach-detach'] !== undefined;
@@ -83,7 +81,7 @@ const isManaged = (node: Node | undefined): boolean =>
 /** False while we wait for the unmount. A force-deleted pod's volume stays mounted, and detaching can lose writes. */
 function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
   if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
-  return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
+  return hasTaint(node, outOfServiceTaint) || (leftMs <= 0 && !isReady(node));
 }
 
 /** Checks the node on the server first, because the cache may not show yet that the node uses the volume. */
@@ -160,7 +158,7 @@ const nodeState = (node: Node): unknown => [
   node.status?.volumesInUse,
   node.status?.volumesAttached,
   isReady(node),
-  isOutOfService(node),
+  hasTaint(node, outOfServiceTaint),
   isManaged(node),
 ];
 

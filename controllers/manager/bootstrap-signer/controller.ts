@@ -1,7 +1,7 @@
 import { FlattenedSign } from 'jose';
 import { isConflict, isNotFound } from '../../../client/api-errors.ts';
 import { configMaps, secrets } from '../../../client/resources.ts';
-import { bootstrapTokenNamespace, bootstrapTokenType } from '../bootstrap-token.ts';
+import { bootstrapTokenNamespace, bootstrapTokenType } from '../../../api/meta/bootstrap-token.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';

@@ -1,5 +1,6 @@
 import type { ConfigMap, Secret } from '../../../api/types/core-v1.ts';
-import { signingToken } from '../bootstrap-token.ts';
+import { signingToken } from '../../../api/meta/bootstrap-token.ts';
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 
 const signaturePrefix = 'jws-kubeconfig-';
 const contentKey = 'kubeconfig';
@@ -24,8 +25,5 @@ export async function signedMap(
     const token = signingToken(secret, nowMs);
     if (token !== undefined) data[signaturePrefix + token.id] ??= await sign(content, token.id, token.secret);
   }
-  const keys = Object.keys(data);
-  const isSame =
-    keys.length === Object.keys(map.data ?? {}).length && keys.every((key) => map.data?.[key] === data[key]);
-  return isSame ? undefined : { ...map, data };
+  return deepEqual(data, map.data) ? undefined : { ...map, data };
 }

@@ -5,6 +5,7 @@ import { clone } from '../../../api/meta/clone.ts';
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';
 import { cronJobs } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
+import { finalCondition } from '../job/view.ts';
 import { normal, warning, type PlannedEvent } from '../planned-event.ts';
 
 /** Beyond this many missed start times, a warning suggests checking the clock. */
@@ -13,17 +14,12 @@ const missedTimesMax = 100;
 const clockSkewMs = 100;
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
-type Ending = 'Complete' | 'Failed';
-const endingOf = (job: Job): Ending | undefined =>
-  job.status?.conditions?.find((c) => (c.type === 'Complete' || c.type === 'Failed') && c.status === 'True')
-    ?.type as Ending;
-
 /** Returns the oldest successful Jobs and the oldest failed Jobs, as many as exceed each history limit. */
 export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
   const startedMs = (job: Job): number => Date.parse(job.status?.startTime ?? '') || Infinity;
   const nameOf = (job: Job): string => job.metadata?.name ?? '';
-  const surplus = (ending: Ending, limit = Infinity): Job[] => {
-    const ended = jobs.filter((job) => endingOf(job) === ending);
+  const surplus = (ending: 'Complete' | 'Failed', limit = Infinity): Job[] => {
+    const ended = jobs.filter((job) => finalCondition(job)?.type === ending);
     ended.sort((a, b) => startedMs(a) - startedMs(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
     return ended.slice(0, Math.max(0, ended.length - limit));
   };
@@ -43,7 +39,7 @@ export function observedStatus(
   const byUid = new Map(jobs.map((job) => [job.metadata?.uid, job]));
   const remaining = active.filter(({ uid = '', name = '' }) => {
     const job = byUid.get(uid);
-    const ending = job && endingOf(job);
+    const ending = job && finalCondition(job)?.type;
     if (ending) notes.push(normal('SawCompletedJob', `Saw completed job: ${name}, condition: ${ending}`));
     const isMissing = !job && isGone(uid);
     if (isMissing) notes.push(normal('MissingJob', `Active job went missing: ${name}`));
@@ -51,10 +47,12 @@ export function observedStatus(
   });
   for (const job of jobs) {
     const { uid, name = '', deletionTimestamp } = job.metadata ?? {};
-    if (endingOf(job) || deletionTimestamp || active.some((reference) => reference.uid === uid)) continue;
+    if (finalCondition(job) || deletionTimestamp || active.some((reference) => reference.uid === uid)) continue;
     notes.push(warning('UnexpectedJob', `Saw a job that the controller did not create or forgot: ${name}`));
   }
-  const successes = jobs.filter((job) => endingOf(job) === 'Complete').map((job) => job.status?.completionTime ?? '');
+  const successes = jobs
+    .filter((job) => finalCondition(job)?.type === 'Complete')
+    .map((job) => job.status?.completionTime ?? '');
   const latest = [lastSuccessfulTime ?? '', ...successes].sort().at(-1) || undefined;
   return { status: { ...rest, active: remaining, lastSuccessfulTime: latest }, notes };
 }

@@ -168,9 +168,7 @@ export function rolloutStatus(
       conditions = setCondition(conditions, progress('False', reasons.timedOut, 'has timed out progressing.'), now);
     }
   }
-  const failed = [newSet, ...all]
-    .map((set) => set?.status?.conditions?.find((c) => c.type === 'ReplicaFailure'))
-    .find(Boolean);
+  const failed = [newSet, ...all].map((set) => conditionOf(set, 'ReplicaFailure')).find(Boolean);
   conditions = failed
     ? setCondition(
         conditions,

@@ -9,7 +9,7 @@ import type { EventRecorder } from '../../../client/events.ts';
 import { deviceTaintRules, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
 import { keyOf, type Informer, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
-import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { type Controller, type ControllerContext, getByKey } from '../controller-context.ts';
 import { disruptPod } from '../disruption.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
@@ -113,8 +113,7 @@ export class DeviceTaintEvictor {
   }
 
   async syncPod(key: string): Promise<Requeue> {
-    const { namespace, name } = splitKey(key);
-    const pod = this.pods.lister.get(name, namespace);
+    const pod = getByKey(this.pods.lister, key);
     if (pod === undefined) return undefined;
     const uid = pod.metadata?.uid ?? '';
     const isFinished = isPodFinished(pod);

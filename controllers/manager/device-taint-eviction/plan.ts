@@ -1,3 +1,4 @@
+import { newestSlices } from '../../../api/kinds/resource/newest-slices.ts';
 import { claimsOfPod, isOwnedBy, isReservedFor } from '../../../api/pods/pod-resource-claims.ts';
 import { tolerates } from '../../../api/pods/tolerations.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -44,14 +45,8 @@ export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: Nam
   );
 }
 
-/**
- * Returns the devices of a pool.
- * Only slices of the highest generation count, because old slices remain for a while after a driver changes the pool.
- */
-export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
-  const generation = Math.max(...slices.map(({ spec }) => spec.pool.generation));
-  return slices.flatMap(({ spec }) => (spec.pool.generation === generation ? (spec.devices ?? []) : []));
-}
+export const devicesOf = (pool: readonly ResourceSlice[]): Device[] =>
+  newestSlices(pool).flatMap(({ spec }) => spec.devices ?? []);
 
 /** Returns when a taint forces pods to stop using a device; undefined if the taint is tolerated forever. */
 function dueMsOf(

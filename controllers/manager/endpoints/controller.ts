@@ -2,7 +2,7 @@ import { isNamespaceTerminating } from '../../../client/api-errors.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf, type KubeObject } from '../../../client/types.ts';
-import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { type Controller, type ControllerContext, getByKey } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { podsOf, podsOfServices } from '../service-index.ts';
 import { hasManagedEndpoints } from '../service-ports.ts';
@@ -23,7 +23,6 @@ export function endpointsController(context: ControllerContext): Controller {
   const updated = new Set<string>();
   /** the keys of Endpoints that we have created, until the cache shows them */
   const created = new Set<string>();
-  const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
   return reconciler(context, {
     name: 'endpoints',
     for: services,
@@ -44,7 +43,7 @@ export function endpointsController(context: ControllerContext): Controller {
     async reconcile(service, key) {
       abandoned.delete(key);
       if (!hasManagedEndpoints(service)) return;
-      const current = endpointsOf(key);
+      const current = getByKey(known, key);
       const own = podsOf(service, podLister);
       const triggerTime = triggerTimes.next(service, own);
       const desired = desiredEndpoints(service, own, current);
@@ -69,10 +68,10 @@ export function endpointsController(context: ControllerContext): Controller {
     forget(key) {
       triggerTimes.forget(key);
       updated.delete(key);
-      abandoned.set(key, endpointsOf(key)?.metadata?.uid);
+      abandoned.set(key, getByKey(known, key)?.metadata?.uid);
     },
     async gone(key) {
-      const left = endpointsOf(key);
+      const left = getByKey(known, key);
       // Keep other programs' Endpoints that never had a Service: they may be locks, or their Service may come later.
       const isOurs = left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller';
       const wasAbandoned = abandoned.has(key) && abandoned.get(key) === left?.metadata?.uid;

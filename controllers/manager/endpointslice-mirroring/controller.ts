@@ -1,6 +1,6 @@
 import { endpoints, services } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
-import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { type Controller, type ControllerContext, getByKey } from '../controller-context.ts';
 import { ManagedSlices } from '../managed-slices.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
@@ -17,8 +17,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
     owns: [slices],
     watches: [watch(services, { wakes: keyOf })],
     async reconcile(original, key) {
-      const { namespace, name } = splitKey(key);
-      if (!isMirrored(original, known.get(name, namespace))) {
+      if (!isMirrored(original, getByKey(known, key))) {
         await slices.removeAll(key);
         return;
       }

@@ -1,6 +1,7 @@
 import { lastAppliedAnnotation, triggerAnnotation } from '../../../api/meta/annotations.ts';
 import type { EndpointAddress, Endpoints, EndpointSubset, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { familyOf } from '../../../base/net/ip-block.ts';
 import { endpoints as endpointsResource, endpointSlices } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
 import { endpointAddressOf } from '../endpoint-address.ts';
@@ -48,7 +49,7 @@ const endpointsOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset)
     })
     .slice(0, addressesPerSubsetMax);
 
-const addressTypeOf = ({ addresses: [ip = ''] }: Endpoint): string => (ip.includes(':') ? 'IPv6' : 'IPv4');
+const addressTypeOf = ({ addresses: [ip = ''] }: Endpoint): string => familyOf(ip);
 
 type MutableSlice = EndpointSlice & { endpoints: Endpoint[] };
 

@@ -4,22 +4,21 @@ import type { PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core
 import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
+import { controllerRef } from '../claim.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 
 /** Returns the claim of an ephemeral volume. The pod owns it, so both are deleted together. */
 function claimFor(pod: Pod, volume: Volume): PersistentVolumeClaim {
-  const { name = '', namespace, uid = '' } = pod.metadata ?? {};
   const { metadata, spec } = volume.ephemeral?.volumeClaimTemplate ?? { spec: {} };
-  const owner = { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, blockOwnerDeletion: true };
   return {
     metadata: {
       name: ephemeralClaimName(pod, volume),
-      namespace,
+      namespace: pod.metadata?.namespace,
       labels: metadata?.labels,
       annotations: metadata?.annotations,
-      ownerReferences: [owner],
+      ownerReferences: [controllerRef(pods, pod)],
     },
     spec,
   };

@@ -1,3 +1,4 @@
+import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { discoverResources, resourceId, type DiscoveredResource } from '../../../client/discovery.ts';
@@ -22,8 +23,6 @@ interface Monitor {
   stop?(): Promise<void>;
 }
 
-const groupOf = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '');
-
 /** Watches the metadata of all deletable resources, and adapts when resource types are added or removed. */
 export class Monitors {
   readonly #context: ControllerContext;
@@ -43,7 +42,9 @@ export class Monitors {
   /** Returns the API resource for an owner reference's kind; undefined if the server does not currently serve it. */
   refOf(apiVersion: string, kind: string): ResourceRef | undefined {
     // Fall back to any version of the kind, because all versions serve the same objects.
-    return this.#refs.get(`${apiVersion}|${kind}`) ?? this.#refs.get(`${groupOf(apiVersion)}/*|${kind}`);
+    return (
+      this.#refs.get(`${apiVersion}|${kind}`) ?? this.#refs.get(`${parseGroupVersion(apiVersion).group}/*|${kind}`)
+    );
   }
 
   /** True once every monitor has completed its initial list. Before that, we may not know all dependents. */

@@ -3,6 +3,7 @@ import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { decodeMetricsList, quantityIn, type ResourceMetrics } from '../../../client/usage/resource-metrics.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { millisOf } from '../../../api/meta/quantity.ts';
+import { qualified } from '../../../api/meta/status.ts';
 import { parseTime, zeroTimeSeconds } from '../../../api/meta/time.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { MetricIdentifier, MetricSpec, ObjectMetricSource } from '../../../api/types/autoscaling-v2.ts';
@@ -137,9 +138,9 @@ export class MetricsClient {
   async #qualified(group: string, kind: string): Promise<string> {
     try {
       const { resource } = await this.#kinds.resourceOf(group, kind);
-      return group === '' ? resource : `${resource}.${group}`;
+      return qualified({ group, resource });
     } catch (error) {
-      const why = `unable to map kind ${group === '' ? kind : `${kind}.${group}`} to resource: ${messageOf(error)}`;
+      const why = `unable to map kind ${qualified({ group, kind })} to resource: ${messageOf(error)}`;
       throw new Error(`unable to fetch metrics from custom metrics API: ${why}`, { cause: error });
     }
   }

@@ -1,4 +1,5 @@
 /** Decides how many replicas an autoscaler's target gets, as kube-controller-manager does. */
+import { isConditionTrue } from '../../../api/meta/conditions.ts';
 import { parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Scale } from '../../../api/types/autoscaling-v1.ts';
 import type {
@@ -66,8 +67,7 @@ const minReplicasOf = ({ spec }: HorizontalPodAutoscaler): number => spec?.minRe
 const currentOf = ({ spec }: Scale): number => spec?.replicas ?? 0;
 
 /** True if this autoscaler has scaled its target to zero, and so may scale it up again. */
-const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
-  status?.conditions?.some(({ type, status: state }) => type === 'ScaledToZero' && state === 'True') === true;
+const hasScaledToZero = (autoscaler: HorizontalPodAutoscaler): boolean => isConditionTrue(autoscaler, 'ScaledToZero');
 const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
   spec?.metrics?.some(({ type }) => type === 'Object' || type === 'External') === true;
 

@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../../api/meta/conditions.ts';
 import type { JobCondition, JobStatus, UncountedTerminatedPods } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { interimCondition, type PodCounts, type Verdict } from './plan.ts';
@@ -146,7 +147,7 @@ export interface Suspension {
  */
 export function suspensionOf({ job }: JobView, now: string): Suspension | undefined {
   const { conditions = [], ...status } = job.status ?? {};
-  const wasSuspended = conditions.some(({ type, status: value }) => type === 'Suspended' && value === 'True');
+  const wasSuspended = isConditionTrue(job, 'Suspended');
   if (wasSuspended === isSuspended(job)) return undefined;
   const others = conditions.filter(({ type }) => type !== 'Suspended');
   const next = isSuspended(job)

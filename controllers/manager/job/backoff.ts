@@ -1,4 +1,5 @@
 import { conditionOf } from '../../../api/meta/conditions.ts';
+import { sidecarStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 
@@ -51,11 +52,7 @@ export function finishedMs(pod: Pod): number {
 }
 
 function lastContainerEndMs(pod: Pod): number | undefined {
-  const sidecars = new Set(
-    (pod.spec?.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name),
-  );
-  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  const relevant = [...containerStatuses, ...initContainerStatuses.filter(({ name }) => sidecars.has(name))];
+  const relevant = [...(pod.status?.containerStatuses ?? []), ...sidecarStatuses(pod)];
   const ends = relevant.map(({ state }: ContainerStatus) => parsed(state?.terminated?.finishedAt));
   if (ends.length === 0 || ends.includes(undefined)) return undefined;
   return Math.max(...ends.map((ms) => ms ?? 0));

@@ -6,6 +6,7 @@ import type {
   SuccessPolicy,
 } from '../../../api/types/batch-v1.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { keyOf } from '../../../client/types.ts';
 import { IndexSet } from './index-set.ts';
 
 /** A podFailurePolicy's verdict on a failed pod. If no rule matches, it has no `action`, and backoffLimit applies. */
@@ -29,8 +30,6 @@ export function judgeFailure(policy: PodFailurePolicy | undefined, pod: Pod): Fa
 export const isCounted = (policy: PodFailurePolicy | undefined, pod: Pod): boolean =>
   judgeFailure(policy, pod).action !== 'Ignore';
 
-const podName = (pod: Pod): string => `${pod.metadata?.namespace ?? ''}/${pod.metadata?.name ?? ''}`;
-
 function exitOf(requirement: PodFailurePolicyOnExitCodesRequirement, pod: Pod): string | undefined {
   const { containerName, operator, values } = requirement;
   const matches = ({ name, state }: ContainerStatus): boolean => {
@@ -41,14 +40,14 @@ function exitOf(requirement: PodFailurePolicyOnExitCodesRequirement, pod: Pod): 
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const found = [...containerStatuses, ...initContainerStatuses].find(matches);
   const code = found?.state?.terminated?.exitCode;
-  return found && `Container ${found.name} for pod ${podName(pod)} failed with exit code ${code}`;
+  return found && `Container ${found.name} for pod ${keyOf(pod)} failed with exit code ${code}`;
 }
 
 function conditionOf({ onPodConditions = [] }: PodFailurePolicyRule, pod: Pod): string | undefined {
   const found = pod.status?.conditions?.find(({ type, status }) =>
     onPodConditions.some((pattern) => pattern.type === type && (pattern.status ?? 'True') === status),
   );
-  return found && `Pod ${podName(pod)} has condition ${found.type}`;
+  return found && `Pod ${keyOf(pod)} has condition ${found.type}`;
 }
 
 /** Names the first rule of the successPolicy that is met; undefined if none is. */

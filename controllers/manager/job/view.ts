@@ -53,7 +53,11 @@ export const waitsForFailure = (job: Job): boolean => job.spec?.podReplacementPo
 
 export const conditionOf = (job: Job, type: string): JobCondition | undefined =>
   job.status?.conditions?.find((condition) => condition.type === type && condition.status === 'True');
-export const isJobFinished = (job: Job): boolean => Boolean(conditionOf(job, 'Complete') ?? conditionOf(job, 'Failed'));
+
+/** The condition `Complete` or `Failed` of a finished Job. */
+export const finalCondition = (job: Job): JobCondition | undefined =>
+  conditionOf(job, 'Complete') ?? conditionOf(job, 'Failed');
+export const isJobFinished = (job: Job): boolean => finalCondition(job) !== undefined;
 
 export const isTracked = ({ metadata }: Pod, released: ReadonlySet<string> = new Set()): boolean =>
   (metadata?.finalizers ?? []).includes(trackingFinalizer) && !released.has(metadata?.uid ?? '');

@@ -6,7 +6,7 @@ import { configMaps, pods, secrets, serviceAccounts } from '../../../client/reso
 import { keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { periodicController } from '../periodic.ts';
-import { tokenSecrets } from '../serviceaccount-token/plan.ts';
+import { accountOf, tokenSecrets } from '../serviceaccount-token/plan.ts';
 import { planTokenCleanup, isTrackedLongEnough } from './plan.ts';
 
 const periodMs = 24 * 3_600_000;
@@ -22,12 +22,9 @@ export function legacyTokenCleanerController(context: ControllerContext): Contro
   const podLister = informers.informer(pods).lister;
   const secretClient = client.resource(secrets);
 
-  const accountOf = ({ metadata }: Secret): ServiceAccount | undefined => {
-    const account = accounts.get(
-      metadata?.annotations?.['kubernetes.io/service-account.name'] ?? '',
-      metadata?.namespace,
-    );
-    const uid = metadata?.annotations?.['kubernetes.io/service-account.uid'];
+  const findAccount = (secret: Secret): ServiceAccount | undefined => {
+    const { name, uid } = accountOf(secret);
+    const account = accounts.get(name, secret.metadata?.namespace);
     return uid && uid !== account?.metadata?.uid ? undefined : account;
   };
 
@@ -52,7 +49,7 @@ export function legacyTokenCleanerController(context: ControllerContext): Contro
       for (const name of podReferences(pod).secrets) mounted.add(`${pod.metadata?.namespace}/${name}`);
     for (const secret of known.list()) {
       const isMounted = mounted.has(keyOf(secret));
-      const fate = planTokenCleanup(secret, { account: accountOf(secret), isMounted, periodMs: unusedMs, nowMs });
+      const fate = planTokenCleanup(secret, { account: findAccount(secret), isMounted, periodMs: unusedMs, nowMs });
       if (fate === 'keep') continue;
       try {
         await carryOut(secret, fate);

@@ -1,8 +1,8 @@
 import { dateOf, invalidSinceLabel, lastUsedLabel } from '../../../api/meta/legacy-tokens.ts';
 import { isDate } from '../../../api/meta/time.ts';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
-
-const dayMs = 24 * 3_600_000;
+import { dayMs } from '../../../base/clock.ts';
+import { tokenSecretType } from '../serviceaccount-token/plan.ts';
 
 /**
  * True once the API servers have tracked token usage for at least `periodMs`. `since` is the date on which tracking
@@ -26,7 +26,7 @@ export interface TokenUse {
 export function planTokenCleanup(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};
   const oldestMs = use.nowMs - use.periodMs;
-  if (secret.type !== 'kubernetes.io/service-account-token' || deletionTimestamp) return 'keep';
+  if (secret.type !== tokenSecretType || deletionTimestamp) return 'keep';
   if (Date.parse(creationTimestamp ?? '') >= oldestMs) return 'keep';
   const lastUsed = labels?.[lastUsedLabel];
   if (lastUsed !== undefined && (!isDate(lastUsed) || lastUsed >= dateOf(oldestMs))) return 'keep';

@@ -1,5 +1,6 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
+import { hasTaint, outOfServiceTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 
 export interface PodGcInput {
@@ -24,12 +25,7 @@ export interface PodGcPlan {
   readonly excess: Pod[];
 }
 
-/**
- * True for a node that is not ready and has the out-of-service taint, which administrators set when nothing runs there
- * any more.
- */
-const isOutOfService = (node: Node): boolean =>
-  !isReady(node) && (node.spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
+const isOutOfService = (node: Node): boolean => !isReady(node) && hasTaint(node, outOfServiceTaint);
 
 const isEvicted = ({ status }: Pod): boolean => status?.phase === 'Failed' && status.reason === 'Evicted';
 const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimestamp ?? '') || 0;

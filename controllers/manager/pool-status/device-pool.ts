@@ -1,3 +1,4 @@
+import { newestSlices } from '../../../api/kinds/resource/newest-slices.ts';
 import { addLists, quantityList, type QuantityList } from '../../../api/meta/quantity-list.ts';
 import type { DeviceRequestAllocationResult, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
@@ -35,12 +36,11 @@ export function devicePools(
     ({ pool }) => pool,
   );
   return Array.from(byName, ([name, all]): DevicePool => {
-    const generation = Math.max(...all.map(({ spec }) => spec.pool.generation));
     const own = used.get(name) ?? [];
     return {
       driver,
       name,
-      slices: all.filter(({ spec }) => spec.pool.generation === generation),
+      slices: newestSlices(all),
       inUse: new Set(own.map(({ device }) => device)),
       consumed: own.map(({ consumedCapacity }) => quantityList(consumedCapacity)).reduce(addLists, new Map()),
     };

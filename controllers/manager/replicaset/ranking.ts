@@ -1,4 +1,5 @@
 import { isReady } from '../../../api/meta/conditions.ts';
+import { sidecarStatuses } from '../../../api/pods/containers.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { readySinceMs } from '../pod-state.ts';
@@ -11,11 +12,7 @@ type Comparison = (a: Pod, b: Pod) => number;
 
 const restartsOf = (pod: Pod): number =>
   Math.max(0, ...(pod.status?.containerStatuses ?? []).map((c) => c.restartCount));
-const sidecarRestartsOf = ({ spec, status }: Pod): number => {
-  const sidecars = (spec?.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name);
-  const statuses = (status?.initContainerStatuses ?? []).filter((c) => sidecars.includes(c.name));
-  return Math.max(0, ...statuses.map((c) => c.restartCount));
-};
+const sidecarRestartsOf = (pod: Pod): number => Math.max(0, ...sidecarStatuses(pod).map((c) => c.restartCount));
 const deletionCost = (pod: Pod): number => {
   const text = pod.metadata?.annotations?.[deletionCostAnnotation] ?? '';
   return /^-?(0|[1-9]\d*)$/.test(text) ? Number(text) : 0;

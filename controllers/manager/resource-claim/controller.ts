@@ -15,7 +15,7 @@ import { ifFound, messageOf } from '../../../client/api-errors.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../../../client/resources.ts';
-import { keyOf, type Informer, type KubeObject, type ResourceClient } from '../../../client/types.ts';
+import { controllerOf, type Informer, keyOf, type KubeObject, type ResourceClient } from '../../../client/types.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { watch } from '../watch.ts';
@@ -179,7 +179,7 @@ class PodClaims {
       const written = plan.status ? await this.#claimClient.updateStatus({ ...claim, status: plan.status }) : claim;
       if (plan.release) await this.#releaseClaim(written);
     }
-    const owner = claim.metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
+    const owner = controllerOf(claim)?.name ?? '';
     if (remaining.length === 0 && isLeftOver(claim, this.pods.lister.get(owner, namespace)))
       await deleteByUid(this.#claimClient, claim);
   }

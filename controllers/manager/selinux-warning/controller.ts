@@ -11,7 +11,7 @@ import type { CSIDriver } from '../../../api/types/storage-v1.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { csiDrivers, persistentVolumeClaims, persistentVolumes, pods } from '../../../client/resources.ts';
 import { keyOf, type Lister } from '../../../client/types.ts';
-import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { type Controller, type ControllerContext, getByKey } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { claimIndex, claimKeysOf } from '../storage-protection/unused-claims.ts';
 import { changed, watch } from '../watch.ts';
@@ -114,8 +114,7 @@ class VolumeUses {
 
   #report(use: VolumeUse, other: VolumeUse): void {
     for (const conflict of conflictsOf(use, other)) {
-      const { namespace, name } = splitKey(conflict.pod);
-      const pod = this.#pods.get(name, namespace);
+      const pod = getByKey(this.#pods, conflict.pod);
       if (pod !== undefined) this.#recorder.event(pods, pod, 'Normal', conflict.reason, conflict.message);
     }
   }

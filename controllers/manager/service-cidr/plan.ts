@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { IPAddress, ServiceCIDR } from '../../../api/types/networking-v1.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
@@ -56,8 +57,8 @@ const blocked: Ready = {
   message: 'There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR',
 };
 
-const isReported = ({ status }: ServiceCIDR, wanted: Ready): boolean => {
-  const condition = status?.conditions?.find(({ type }) => type === 'Ready');
+const isReported = (range: ServiceCIDR, wanted: Ready): boolean => {
+  const condition = conditionOf(range, 'Ready');
   return (['status', 'reason', 'message'] as const).every((field) => (condition?.[field] ?? '') === wanted[field]);
 };
 

@@ -1,11 +1,12 @@
+import { utf8ToBase64 } from '../../../api/meta/base64.ts';
+import { serviceAccountUser } from '../../../api/meta/user.ts';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
 
-const tokenSecretType = 'kubernetes.io/service-account-token';
+export const tokenSecretType = 'kubernetes.io/service-account-token';
 /** Selects the Secrets that hold tokens of service accounts. */
 export const tokenSecrets = { fieldSelector: `type=${tokenSecretType}` };
 const nameAnnotation = 'kubernetes.io/service-account.name';
 const uidAnnotation = 'kubernetes.io/service-account.uid';
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 export const accountOf = ({ metadata }: Secret): { readonly name: string; readonly uid: string } => ({
   name: metadata?.annotations?.[nameAnnotation] ?? '',
@@ -21,7 +22,7 @@ export const legacyClaims = (account: ServiceAccount, secret: Secret): Record<st
     'kubernetes.io/serviceaccount/secret.name': secret.metadata?.name ?? '',
     'kubernetes.io/serviceaccount/service-account.name': name,
     'kubernetes.io/serviceaccount/service-account.uid': uid,
-    sub: `system:serviceaccount:${namespace}:${name}`,
+    sub: serviceAccountUser(namespace, name),
   };
 };
 
@@ -40,8 +41,8 @@ export function planToken(secret: Secret, account: ServiceAccount | undefined, r
   const uid = account?.metadata?.uid;
   if (uid === undefined || (named.uid !== '' && named.uid !== uid)) return { action: 'delete' };
   const data = { ...secret.data };
-  if (rootCa !== undefined) data['ca.crt'] = base64(rootCa);
-  data['namespace'] ||= base64(secret.metadata?.namespace ?? '');
+  if (rootCa !== undefined) data['ca.crt'] = utf8ToBase64(rootCa);
+  data['namespace'] ||= utf8ToBase64(secret.metadata?.namespace ?? '');
   const needsToken = !data['token'];
   const isSame = data['ca.crt'] === secret.data?.['ca.crt'] && data['namespace'] === secret.data?.['namespace'];
   if (!needsToken && isSame) return { action: 'none' };

@@ -98,7 +98,8 @@ class Members {
     const current = known.find((other) => nameOf(other) === set.status?.currentRevision) ?? revision;
     const nowMs = this.#clock.nowMs();
     const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
-    // The garbage collector may be orphaning a deleted set's claims. If it took them back, they would go with it.
+    // The garbage collector may be orphaning a deleted set's claims. If we made the set their owner again, the claims
+    // would be deleted with the set.
     const kept = set.metadata?.deletionTimestamp ? [] : pods;
     let memberError: unknown;
     try {

@@ -1,6 +1,6 @@
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { secrets } from '../../../client/resources.ts';
-import { bootstrapTokenNamespace, bootstrapTokenType, remainingMs } from '../bootstrap-token.ts';
+import { bootstrapTokenNamespace, bootstrapTokenType, remainingMs } from '../../../api/meta/bootstrap-token.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 

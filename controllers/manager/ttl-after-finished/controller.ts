@@ -3,16 +3,14 @@ import { asStored } from '../../../base/time/stored-times.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { jobs } from '../../../client/resources.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { finalCondition } from '../job/view.ts';
 import { reconciler } from '../reconciler.ts';
 
 /** The ms until the Job's TTL ends; undefined if the Job has not finished, or has no TTL. */
 function untilExpiryMs(job: Job, nowMs: number, correct = asStored): number | undefined {
   const { ttlSecondsAfterFinished } = job.spec ?? {};
   if (ttlSecondsAfterFinished === undefined || job.metadata?.deletionTimestamp) return undefined;
-  const finished = job.status?.conditions?.find(
-    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
-  );
-  const finishedMs = correct(job.metadata?.uid ?? '', Date.parse(finished?.lastTransitionTime ?? ''));
+  const finishedMs = correct(job.metadata?.uid ?? '', Date.parse(finalCondition(job)?.lastTransitionTime ?? ''));
   return Number.isNaN(finishedMs) ? undefined : finishedMs + ttlSecondsAfterFinished * 1000 - nowMs;
 }
 

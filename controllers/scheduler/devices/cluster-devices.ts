@@ -123,7 +123,7 @@ export class ClusterDevices {
   forget({ metadata }: ResourceClaim): void {
     this.#assumed.delete(metadata?.uid ?? '');
   }
-  /** Like `wrote`, it keeps any other allocation, which a later pod has assumed for the same claim. */
+  /** Forgets only this `allocation`, because a later pod may have assumed another one for the same claim. */
   forgetUnlessWritten(claim: ResourceClaim, allocation: AllocationResult): void {
     const assumed = this.assumedFor(claim);
     if (assumed?.allocation === allocation && assumed.writtenVersion === undefined) this.forget(claim);

@@ -1,13 +1,12 @@
-import type { DeviceAttribute, DeviceConstraint } from '../../../api/types/resource-v1.ts';
+import { namedAttribute } from '../../../api/kinds/resource/partition-attribute.ts';
+import type { DeviceConstraint } from '../../../api/types/resource-v1.ts';
 import type { OfferedDevice } from './device-pools.ts';
 
 /**
  * Returns the attribute's value as a string that also encodes its type; undefined if the device lacks the attribute.
  */
 function attributeOf({ device, slice }: OfferedDevice, name: string): string | undefined {
-  const [domain, id = ''] = name.split('/');
-  const own = domain === slice.spec.driver ? device.attributes?.[id] : undefined;
-  const attribute: DeviceAttribute | undefined = device.attributes?.[name] ?? own;
+  const attribute = namedAttribute(slice.spec.driver, device, name);
   if (attribute === undefined) return undefined;
   const { string, int, bool, version } = attribute;
   const known = Object.entries({ string, int, bool, version }).find(([, value]) => value !== undefined);

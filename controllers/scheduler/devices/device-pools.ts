@@ -1,3 +1,4 @@
+import { newestSlices } from '../../../api/kinds/resource/newest-slices.ts';
 import { nodeMatchesSelector } from '../../../api/pods/node-selection.ts';
 import type { Node, NodeSelector } from '../../../api/types/core-v1.ts';
 import type { CounterSet, Device, ResourceSlice } from '../../../api/types/resource-v1.ts';
@@ -59,17 +60,8 @@ const isKnown = ({ spec }: ResourceSlice): boolean =>
   );
 
 /** Keeps the slices of each pool's newest generation. */
-function newest(slices: readonly ResourceSlice[]): Map<string, ResourceSlice[]> {
-  const pools = new Map<string, ResourceSlice[]>();
-  for (const slice of slices) {
-    const id = poolIdOf(slice);
-    const known = pools.get(id);
-    const generation = known?.[0]?.spec.pool.generation ?? -Infinity;
-    if (slice.spec.pool.generation > generation) pools.set(id, [slice]);
-    else if (slice.spec.pool.generation === generation) known?.push(slice);
-  }
-  return pools;
-}
+const newest = (slices: readonly ResourceSlice[]): Map<string, ResourceSlice[]> =>
+  new Map(Array.from(grouped(slices, poolIdOf), ([id, pool]) => [id, newestSlices(pool)]));
 
 /** True if names are unique, and devices use only counters that exist. */
 function isConsistent(

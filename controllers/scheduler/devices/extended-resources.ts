@@ -1,4 +1,5 @@
 import { amountOf } from '../../../api/pods/pod-resources.ts';
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerExtendedResourceRequest, Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceClass, DeviceRequest, ResourceClaim } from '../../../api/types/resource-v1.ts';
 
@@ -18,8 +19,7 @@ export interface ExtendedNeeds {
   readonly mappings: readonly ContainerExtendedResourceRequest[];
 }
 
-const isPlainInit = (container: Container, i: number, inits: number): boolean =>
-  i < inits && container.restartPolicy !== 'Always';
+const isPlainInit = (container: Container, i: number, inits: number): boolean => i < inits && !isSidecar(container);
 
 function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): ExtendedNeeds {
   const inits = pod.spec?.initContainers ?? [];

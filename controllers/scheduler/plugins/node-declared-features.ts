@@ -1,14 +1,11 @@
-import type { Container, Pod } from '../../../api/types/core-v1.ts';
+import { mayRestartAllContainers } from '../../../api/pods/restart-policy.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import type { FilterPlugin } from '../framework.ts';
-
-const containersOf = ({ spec }: Pod): Container[] => [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
 
 /** Returns the features that the pod needs and that only newer kubelets have. */
 export function neededFeaturesOf(pod: Pod): string[] {
   const needs: Readonly<Record<string, boolean>> = {
-    RestartAllContainersOnContainerExits: containersOf(pod).some(({ restartPolicyRules }) =>
-      restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
-    ),
+    RestartAllContainersOnContainerExits: mayRestartAllContainers(pod.spec),
     UserNamespacesHostNetworkSupport: pod.spec?.hostNetwork === true && pod.spec.hostUsers === false,
   };
   return Object.keys(needs).filter((name) => needs[name]);

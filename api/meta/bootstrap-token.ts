@@ -1,12 +1,12 @@
-import { timeMsOf } from '../../api/meta/time.ts';
-import type { Secret } from '../../api/types/core-v1.ts';
+import { timeMsOf } from './time.ts';
+import type { Secret } from '../types/core-v1.ts';
 
 export const bootstrapTokenType = 'bootstrap.kubernetes.io/token';
 export const bootstrapTokenNamespace = 'kube-system';
 
 const namePattern = /^bootstrap-token-([a-z0-9]{6})$/;
 
-const secretText = ({ data }: Secret, key: string): string =>
+export const secretText = ({ data }: Secret, key: string): string =>
   Buffer.from((data && Object.hasOwn(data, key) ? data[key] : undefined) ?? '', 'base64').toString('utf8');
 
 /** The token's remaining lifetime: Infinity if it has no `expiration`, 0 if that time is past or invalid. */
