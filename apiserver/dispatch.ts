@@ -8,7 +8,7 @@ import type { EndpointServices } from './endpoints/resource-request.ts';
 import { review } from './endpoints/subresources/review.ts';
 import { handlerFor } from './verbs.ts';
 import type { NonResourceRoute } from './request/non-resource-route.ts';
-import type { RequestContext } from './request/request-context.ts';
+import { type RequestContext, sendPageNotFound } from './request/request-context.ts';
 import type { RequestInfo } from './request/request-info.ts';
 import type { Stage } from './request/stage.ts';
 import type { MetricsApi } from './usage/metrics-api.ts';
@@ -60,9 +60,6 @@ class RouteTable {
   }
 }
 
-const notFound = (ctx: RequestContext): void =>
-  ctx.reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');
-
 /** Passes a request through the stages to its handler. */
 export function dispatcher(options: DispatchOptions): (ctx: RequestContext) => Promise<void> {
   const routes = new RouteTable(options.routes);
@@ -99,7 +96,7 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
   const route = routes.find(path);
   if (route === undefined) {
     if (path === '/') ctx.reply.json(200, { paths: routes.paths });
-    else notFound(ctx);
+    else sendPageNotFound(ctx);
     return;
   }
   if (!(route.methods ?? readMethods).includes(ctx.method)) throw newMethodNotAllowed();

@@ -13,10 +13,11 @@ import { structType } from '../../api/cel/types.ts';
 import { CelObject, type CelValue } from '../../api/cel/values.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { RequestInfo } from '../request/request-info.ts';
-import type { User } from '../../api/meta/user.ts';
+import { nonResourceRequest, type RequestInfo, resourceRequest } from '../request/request-info.ts';
+import { serviceAccountGroups, serviceAccountUser, type User } from '../../api/meta/user.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { namespaceShape, type Expression } from '../../api/cel/admission-environment.ts';
+import { anonymousUser, authenticatedGroup } from '../authentication/authentication-stage.ts';
 import type { Budget } from './expression-budget.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { namespaceOf } from './matching.ts';
@@ -35,22 +36,19 @@ class Pending {
 const checksMax = 64;
 
 const infoOf = (check: Check): RequestInfo => {
-  if ('path' in check) {
-    const none = { group: '', version: '', resource: '', subresource: '', namespace: '', name: '' };
-    return { isResourceRequest: false, verb: check.verb, path: check.path, ...none };
-  }
+  if ('path' in check) return nonResourceRequest(check.verb, check.path);
   const { serviceAccount: _, ...attributes } = check;
-  return { isResourceRequest: true, path: '', version: '*', ...attributes };
+  return resourceRequest(check.verb, { version: '*', ...attributes });
 };
 
 const userOf = (check: Check, user: User): User => {
   if (check.serviceAccount === undefined) return user;
   const { namespace, name } = check.serviceAccount;
-  const groups = ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'];
-  return { name: `system:serviceaccount:${namespace}:${name}`, groups };
+  return {
+    name: serviceAccountUser(namespace, name),
+    groups: [...serviceAccountGroups(namespace), authenticatedGroup],
+  };
 };
-
-const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
 /** Caches the authorizer's decisions for one request. */
 export class Authorization {
@@ -60,7 +58,7 @@ export class Authorization {
 
   constructor(authorizer: Authorizer, user: User | undefined) {
     this.#authorizer = authorizer;
-    this.#user = user ?? anonymous;
+    this.#user = user ?? anonymousUser;
   }
 
   /** Returns a cached decision; throws Pending if there is none yet. */

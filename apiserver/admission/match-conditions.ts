@@ -3,6 +3,7 @@ import type { CelValue } from '../../api/cel/values.ts';
 import type { MatchCondition } from '../../api/types/admissionregistration-v1.ts';
 import type { Environment } from '../../api/cel/environment.ts';
 import { compileExpression, type Expression } from '../../api/cel/admission-environment.ts';
+import { aggregateMessages } from '../../api/meta/field-error.ts';
 import { Budget, matchConditionsBudgetMax, OutOfBudget, runExpression } from './expression-budget.ts';
 
 export interface CompiledConditions {
@@ -36,7 +37,5 @@ export const conditionsHold = (
     if (!(error instanceof OutOfBudget)) throw error;
     return { error: error.message };
   }
-  const uniqueErrors = [...new Set(errors)];
-  if (uniqueErrors.length === 0) return { matches: true };
-  return { error: uniqueErrors.length === 1 ? uniqueErrors[0]! : `[${uniqueErrors.join(', ')}]` };
+  return errors.length === 0 ? { matches: true } : { error: aggregateMessages(errors) };
 };

@@ -9,13 +9,11 @@ import type {
 } from '../../api/types/admissionregistration-v1.ts';
 import type { LabelSelector } from '../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { hasOrWildcard } from '../authorization/rbac-rules.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { entries } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
-
-const has = (items: readonly string[] | undefined, wanted: string): boolean =>
-  items?.some((item) => item === '*' || item === wanted) ?? false;
 
 export const isNamespaceObject = ({ info }: ResourceEntry): boolean =>
   info.group === '' && info.resource === 'namespaces';
@@ -38,9 +36,9 @@ const resourceMatches = (resources: readonly string[] | undefined, resource: str
 /** True if the rule matches the operation and resource. */
 const ruleMatches = (rule: RuleWithOperations, request: AdmissionRequest, entry: ResourceEntry): boolean =>
   inScope(rule.scope, entry) &&
-  has(rule.operations, request.operation) &&
-  has(rule.apiGroups, entry.info.group) &&
-  has(rule.apiVersions, entry.info.version) &&
+  hasOrWildcard(rule.operations, request.operation) &&
+  hasOrWildcard(rule.apiGroups, entry.info.group) &&
+  hasOrWildcard(rule.apiVersions, entry.info.version) &&
   resourceMatches(rule.resources, entry.info.resource, request.subresource);
 
 const nameMatches = ({ resourceNames }: NamedRuleWithOperations, { name }: AdmissionRequest): boolean =>

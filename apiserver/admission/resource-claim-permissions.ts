@@ -8,7 +8,7 @@ import { forbidden as denial } from '../authorization/authorization-stage.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../objects/admission-plugin.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { type RequestInfo, resourceRequest } from '../request/request-info.ts';
 
 const group = 'resource.k8s.io';
 const adminLabel = 'resource.kubernetes.io/admin-access';
@@ -65,7 +65,7 @@ async function denialOf(
 ): Promise<string | undefined> {
   let first: string | undefined;
   for (const verb of verbs) {
-    const info = { isResourceRequest: true, verb, path: '', group, resource: 'resourceclaims', ...part };
+    const info = resourceRequest(verb, { group, resource: 'resourceclaims', ...part });
     const { allowed, reason } = await authorizer.authorize(user, info);
     if (allowed) return undefined;
     first ??= denial(user, info, reason).message;

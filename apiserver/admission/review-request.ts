@@ -1,6 +1,7 @@
 /** Converts a request to the AdmissionRequest that policies and webhooks receive. */
 import { lookupTable } from '../../base/lookup-table.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { userInfoOf } from '../../api/meta/user.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { namespaceOf } from './matching.ts';
@@ -46,12 +47,7 @@ export const reviewRequest = (request: AdmissionRequest, shown: ResourceEntry): 
     ...(shownName !== '' && { name: shownName }),
     ...(namespace !== '' && { namespace }),
     operation,
-    userInfo: {
-      ...(user && { username: user.name }),
-      ...(user?.uid && { uid: user.uid }),
-      ...(user && user.groups.length > 0 && { groups: user.groups }),
-      ...(user?.extra && Object.keys(user.extra).length > 0 && { extra: user.extra }),
-    },
+    userInfo: user ? userInfoOf(user) : {},
     dryRun,
     options: request.options ?? defaultOptions(request),
   };

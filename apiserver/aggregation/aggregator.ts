@@ -5,6 +5,7 @@ import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { builtInGroups } from '../../api/kinds/lookup.ts';
+import { conditionOf } from '../../api/meta/conditions.ts';
 import type { APIService, APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
@@ -275,7 +276,7 @@ export class Aggregator {
   async #writeCondition({ name }: RemoteService, condition: APIServiceCondition): Promise<void> {
     const { store, clock } = this.#options;
     const conditionIn = (object: KubeObject | undefined): APIServiceCondition | undefined =>
-      (object as unknown as APIService | undefined)?.status?.conditions?.find(({ type }) => type === 'Available');
+      conditionOf(object as unknown as APIService | undefined, 'Available');
     const same = (known: APIServiceCondition | undefined): boolean =>
       known?.status === condition.status && known.reason === condition.reason && known.message === condition.message;
     if (same(conditionIn(await store.get(group, resource, '', name)))) return;

@@ -1,6 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { APIService } from '../../api/types/apiregistration-v1.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
@@ -11,6 +10,7 @@ import { endpointSlice } from '../../api/kinds/discovery/endpoint-slice.ts';
 import type { Storages } from '../objects/storages.ts';
 import { Aggregator } from './aggregator.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { liveObjects } from '../flowcontrol/fairness.ts';
 
 export interface AggregationParts {
   readonly storages: Storages;
@@ -28,12 +28,7 @@ export function createAggregator(parts: AggregationParts): Aggregator {
   const ofServices = storages.of(service).store.cache;
   const ofSlices = storages.of(endpointSlice).store.cache;
   return new Aggregator({
-    services: {
-      get changes() {
-        return store.cache.changes;
-      },
-      all: () => [...store.cache.range(prefix)].map(({ object }) => object as unknown as APIService),
-    },
+    services: liveObjects(storages, apiService),
     endpointChanges: () => ofServices.changes + ofSlices.changes,
     store: objects,
     egress,

@@ -1,4 +1,5 @@
 /** The aggregated APIs, which extension API servers serve. They are read from the stored APIServices. */
+import { isConditionTrue } from '../../api/meta/conditions.ts';
 import type { APIService } from '../../api/types/apiregistration-v1.ts';
 import type { LiveObjects } from '../flowcontrol/flow-controller.ts';
 
@@ -23,7 +24,7 @@ function remoteOf({ metadata, spec, status }: APIService): RemoteService | undef
   const { service, group = '', version = '', caBundle, insecureSkipTLSVerify: insecure = false } = spec ?? {};
   if (!service?.name || !service.namespace) return undefined;
   const { name, namespace, port = httpsPort } = service;
-  const available = status?.conditions?.find(({ type }) => type === 'Available')?.status === 'True';
+  const available = isConditionTrue({ status }, 'Available');
   return {
     name: metadata?.name ?? '',
     group,

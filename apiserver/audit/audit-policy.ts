@@ -2,7 +2,7 @@
 import { auditPolicyShape } from '../../api/meta/configuration-shapes.ts';
 import { decodeShape } from '../../base/json-shape.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../api/meta/field-error.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { pathMatches, type RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 
 const auditLevels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
@@ -41,9 +41,6 @@ export type AuditPolicy = (user: User | undefined, info: RequestInfo) => AuditDe
 const has = (list: readonly string[] | undefined, value: string): boolean => list?.includes(value) ?? false;
 const isEmpty = (list: readonly unknown[] | undefined): boolean => (list?.length ?? 0) === 0;
 
-const matchesPath = (path: string, pattern: string): boolean =>
-  pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, '')));
-
 /** Patterns are `pods`, `pods/log` or `*`. A star may also replace the part before or after the slash. */
 function matchesResource(pattern: string, { resource, subresource }: RequestInfo): boolean {
   const combined = subresource === '' ? resource : `${resource}/${subresource}`;
@@ -69,7 +66,7 @@ function matchesRule(rule: Rule, user: User | undefined, info: RequestInfo): boo
     return isEmpty(rule.resources) || (rule.resources?.some((of) => matchesGroup(of, info)) ?? false);
   }
   if (isEmpty(rule.nonResourceURLs)) return true;
-  return !info.isResourceRequest && (rule.nonResourceURLs?.some((url) => matchesPath(info.path, url)) ?? false);
+  return !info.isResourceRequest && (rule.nonResourceURLs?.some((url) => pathMatches(url, info.path)) ?? false);
 }
 
 function stageErrors(stages: readonly string[], at: string): FieldError[] {

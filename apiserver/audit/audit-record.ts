@@ -6,7 +6,7 @@ import { parseYaml } from '../../api/codec/yaml.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
 import type { AuditTrail, RequestContext } from '../request/request-context.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { User } from '../../api/meta/user.ts';
+import { type User, userInfoOf } from '../../api/meta/user.ts';
 import type { AuditDecision, AuditStage } from './audit-policy.ts';
 
 /** Receives events, each as one line of JSON. `write` returns false if the event was lost. */
@@ -19,13 +19,6 @@ export interface AuditSink {
 const userAgentCharactersMax = 1024;
 /** The first fields of each event. The items of an EventList omit them. */
 export const eventHead = '{"kind":"Event","apiVersion":"audit.k8s.io/v1",';
-
-const userInfo = (user: User): object => ({
-  username: user.name,
-  ...(user.uid && { uid: user.uid }),
-  ...(user.groups.length > 0 && { groups: user.groups }),
-  ...(user.extra && Object.keys(user.extra).length > 0 && { extra: user.extra }),
-});
 
 /** Returns the IPs in X-Forwarded-For and X-Real-IP, which clients can spoof, and then the connection's remote IP. */
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
@@ -149,8 +142,8 @@ export class AuditRecord implements AuditTrail {
       stage,
       requestURI: ctx.uri ?? ctx.info.path,
       verb: ctx.info.verb,
-      user: this.#user === undefined ? {} : userInfo(this.#user),
-      ...(this.#impersonated && { impersonatedUser: userInfo(this.#impersonated) }),
+      user: this.#user === undefined ? {} : userInfoOf(this.#user),
+      ...(this.#impersonated && { impersonatedUser: userInfoOf(this.#impersonated) }),
       sourceIPs: sourceIps(ctx),
       ...(userAgent !== '' && { userAgent: shortened(userAgent) }),
       ...(ctx.info.isResourceRequest && { objectRef: this.#objectRef(isAnswer && ctx.info.verb !== 'patch') }),

@@ -7,7 +7,7 @@ import { TokenFile } from './token-file.ts';
 async function loggedFor(token: string, ...kinds: TokenAuthenticator[]): Promise<unknown[]> {
   const logged: unknown[] = [];
   const log = { ...silentLog, info: (fields: unknown) => void logged.push(fields) };
-  await new BearerAuthenticator([...kinds, new TokenFile('known,ada,1')], log).authenticateToken(token);
+  await new BearerAuthenticator([...kinds, new TokenFile('known,ada,1')], log).review(token, []);
   return logged;
 }
 
@@ -19,7 +19,7 @@ void t.test('each refused token is logged once, with the reason and without the 
   t.strictSame(await loggedFor(new UnsecuredJWT({ iss: 'https://127.0.0.1:9443', sub: 'ada' }).encode()), [
     {
       error:
-        'no authenticator accepts the token, which claims {"iss":"https://127.0.0.1:9443"}. Its iss or aud is not exactly a configured one, or it is no longer valid',
+        'no authenticator accepts the token, which claims {"iss":"https://127.0.0.1:9443"}. Either iss or aud differs from the configured values, or the token is no longer valid',
     },
   ]);
 });

@@ -67,10 +67,6 @@ export class BearerAuthenticator implements Authenticator {
     return found.user;
   }
 
-  async authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> {
-    return (await this.review(token, audiences ?? []))?.user;
-  }
-
   /** Reviews a token. An empty `wanted` stands for this server's audiences. The result names the matching audiences. */
   async review(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
     const asked = wanted.length > 0 ? wanted : this.#own;
@@ -97,7 +93,7 @@ function unknownTokenText(token: string): string {
   const claims = unverifiedClaims(token);
   if (claims === undefined) return 'no authenticator accepts the token';
   const shown = JSON.stringify({ iss: claims.iss, exp: claims.exp, aud: claims.aud }).slice(0, shownClaimsLengthMax);
-  return `no authenticator accepts the token, which claims ${shown}. Its iss or aud is not exactly a configured one, or it is no longer valid`;
+  return `no authenticator accepts the token, which claims ${shown}. Either iss or aud differs from the configured values, or the token is no longer valid`;
 }
 
 async function reviewed(

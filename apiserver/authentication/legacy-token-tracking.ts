@@ -4,11 +4,11 @@
  */
 import { dateOf, lastUsedLabel, trackingConfigMap } from '../../api/meta/legacy-tokens.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { dayMs } from '../../base/clock.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
 
 const namespace = 'kube-system';
-const dayMs = 24 * 3600 * 1000;
 
 /** Writes the date of use to the Secret, once a day. */
 export async function markTokenUsed(secret: KubeObject, store: ObjectStore, nowMs: number): Promise<void> {

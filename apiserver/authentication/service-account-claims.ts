@@ -3,7 +3,7 @@ import { invalidSinceLabel } from '../../api/meta/legacy-tokens.ts';
 import { timingSafeEqual } from 'node:crypto';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
-import type { User } from '../../api/meta/user.ts';
+import { serviceAccountGroups, serviceAccountUser, type User } from '../../api/meta/user.ts';
 import { markTokenUsed } from './legacy-token-tracking.ts';
 
 /**
@@ -90,7 +90,7 @@ export async function legacyAccount(
   const secretName = textClaim(claims, 'secret.name');
   const account = { name: textClaim(claims, 'service-account.name'), uid: textClaim(claims, 'service-account.uid') };
   if ([namespace, secretName, account.name, account.uid].includes('')) return undefined;
-  if (claims['sub'] !== `system:serviceaccount:${namespace}:${account.name}`) return undefined;
+  if (claims['sub'] !== serviceAccountUser(namespace, account.name)) return undefined;
   const secret = await store.get('', 'secrets', namespace, secretName);
   const stored = (secret?.['data'] as Record<string, unknown> | undefined)?.['token'];
   if (secret === undefined || secret.metadata?.deletionTimestamp !== undefined || !sameToken(stored, token))
@@ -113,9 +113,9 @@ export function accountUser(own: PrivateClaims, jti: unknown): User {
     if (bound.uid) extra[`authentication.kubernetes.io/${claim}-uid`] = [bound.uid];
   }
   return {
-    name: `system:serviceaccount:${own.namespace}:${own.serviceaccount.name}`,
+    name: serviceAccountUser(own.namespace, own.serviceaccount.name),
     uid: own.serviceaccount.uid,
-    groups: ['system:serviceaccounts', `system:serviceaccounts:${own.namespace}`],
+    groups: serviceAccountGroups(own.namespace),
     ...(Object.keys(extra).length > 0 && { extra }),
   };
 }

@@ -15,7 +15,7 @@ import {
 } from '../../base/crypto/json-web-token.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
-import type { User } from '../../api/meta/user.ts';
+import { serviceAccountUser, type User } from '../../api/meta/user.ts';
 import type { ReviewedToken, TokenAuthenticator } from './bearer-authenticator.ts';
 import {
   accountUser,
@@ -210,7 +210,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
         ...(isExtended && { warnafter: issuedAt + seconds }),
       },
       nbf: issuedAt,
-      sub: `system:serviceaccount:${namespace}:${name}`,
+      sub: serviceAccountUser(namespace, name),
     });
     const now = rfc3339(this.#options.nowMs());
     return {

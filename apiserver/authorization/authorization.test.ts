@@ -178,6 +178,17 @@ void t.test('stored roles and bindings determine access', async (t) => {
     'clusterrolebindings',
     binding('ClusterRoleBinding', 'lost', '', 'ClusterRole', 'nope', { kind: 'User', name: 'joe' }),
   );
+  for (const [name, role] of [
+    ['a', 'nope'],
+    ['b', 'nope'],
+    ['c', 'gone'],
+  ] as const) {
+    await store.ensure(
+      rbac,
+      'clusterrolebindings',
+      binding('ClusterRoleBinding', name, '', 'ClusterRole', role, { kind: 'User', name: 'jim' }),
+    );
+  }
   const account = user('system:serviceaccount:web:s');
   const stored: [string, User, RequestInfo, boolean, string][] = [
     [
@@ -224,6 +235,13 @@ void t.test('stored roles and bindings determine access', async (t) => {
       can('get', 'pods', inDefault),
       false,
       'rbac: RBAC: clusterrole.rbac.authorization.k8s.io "nope" not found',
+    ],
+    [
+      'each missing role is named once',
+      user('jim'),
+      can('get', 'pods', inDefault),
+      false,
+      `rbac: RBAC: [clusterrole.${rbac} "nope" not found, clusterrole.${rbac} "gone" not found]`,
     ],
   ];
   for (const [name, who, what, allowed, reason] of stored) {

@@ -45,7 +45,7 @@ function withoutGcFields({ metadata, ...rest }: KubeObject): object {
  * True if a write changes only ownerReferences and finalizers, and so needs no check. A change of labels is checked,
  * because labels decide which aggregated roles get the role's rules.
  */
-const changesOnlyGcFields = (object: KubeObject, previous: KubeObject | undefined): boolean =>
+export const changesOnlyGcFields = (object: KubeObject, previous: KubeObject | undefined): boolean =>
   previous !== undefined && semanticEqual(withoutGcFields(object), withoutGcFields(previous));
 
 const isAggregated = (role: KubeObject | undefined): boolean =>

@@ -1,9 +1,9 @@
 /** Pure functions that compute the permissions needed to impersonate a user, and the resulting identity. */
 import { isDns1123Label, isDns1123Subdomain } from '../../api/meta/names.ts';
-import type { User } from '../../api/meta/user.ts';
+import { serviceAccountGroups, type User } from '../../api/meta/user.ts';
 import { domainPrefixedPath } from '../../api/validation/field-checks.ts';
 import { anonymousUser, authenticatedGroup, unauthenticatedGroup } from '../authentication/authentication-stage.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { type RequestInfo, resourceRequest } from '../request/request-info.ts';
 import { privilegedGroup } from './union-authorizer.ts';
 
 /** The identity in the headers `Impersonate-…`. */
@@ -27,16 +27,7 @@ type Part = Pick<RequestInfo, 'resource' | 'name'> & Partial<Pick<RequestInfo, '
 const authentication = 'authentication.k8s.io';
 const nodeNameKey = 'authentication.kubernetes.io/node-name';
 
-const accessCheckOf = (verb: string, part: Part): RequestInfo => ({
-  isResourceRequest: true,
-  verb,
-  path: '',
-  group: '',
-  version: 'v1',
-  subresource: '',
-  namespace: '',
-  ...part,
-});
+const accessCheckOf = (verb: string, part: Part): RequestInfo => resourceRequest(verb, { version: 'v1', ...part });
 
 /**
  * Returns the namespace and name in a service account's user name. Returns undefined if either is invalid, so that a
@@ -67,7 +58,7 @@ function partsOf({ name: user, uid, groups, extra }: RequestedIdentity): Part[] 
 
 function userOf({ name, uid, extra, groups: named }: RequestedIdentity): User {
   const account = named.length === 0 ? serviceAccountOf(name) : undefined;
-  const groups = account ? ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`] : [...named];
+  const groups = account ? serviceAccountGroups(account.namespace) : [...named];
   const isUnknown = name === anonymousUser.name || groups.includes(unauthenticatedGroup);
   const implied = isUnknown ? unauthenticatedGroup : authenticatedGroup;
   if (!groups.includes(implied)) groups.push(implied);

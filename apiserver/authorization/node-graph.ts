@@ -9,6 +9,7 @@ import { podReferences } from '../../api/pods/pod-references.ts';
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.ts';
 import type { ResourceSlice } from '../../api/types/resource-v1.ts';
 import type { VolumeAttachment } from '../../api/types/storage-v1.ts';
+import { mirrorAnnotation } from '../../api/validation/pod-annotations.ts';
 
 export type GraphKind =
   | 'pod'
@@ -21,7 +22,6 @@ export type GraphKind =
   | 'attachment'
   | 'slice';
 
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const idOf = (kind: GraphKind, namespace: string, name: string): string => `${kind}:${namespace}/${name}`;
 
 /** Counts, for each object and node, how many references the node's pods have to the object. */

@@ -1,7 +1,7 @@
 import type { ResourceSlice } from '../../api/types/resource-v1.ts';
 import type { VolumeAttachment } from '../../api/types/storage-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { CacheFollower, type FollowedCache } from '../storage/cache-follower.ts';
+import { CacheFollower, type DerivedIndex, type FollowedCache } from '../storage/cache-follower.ts';
 import { NodeGraph, type GraphKind } from './node-graph.ts';
 
 /** Reports whether a node may access an object, such as a Secret that one of its pods uses. */
@@ -17,59 +17,35 @@ export interface GraphSource {
 
 type Watched = 'pods' | 'persistentvolumes' | 'volumeattachments' | 'resourceslices';
 
-interface Handling {
-  set(graph: NodeGraph, object: KubeObject): void;
-  remove(graph: NodeGraph, object: KubeObject): void;
-  clear(graph: NodeGraph): void;
-}
-
 const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? '';
 
-const handlings: Readonly<Record<Watched, Handling>> = {
+const handlersFor = (graph: NodeGraph): Readonly<Record<Watched, DerivedIndex>> => ({
   pods: {
-    set: (graph, pod) => graph.setPod(pod),
-    remove: (graph, pod) => graph.removePod(pod.metadata?.namespace ?? '', nameOf(pod)),
-    clear: (graph) => graph.clearPods(),
+    set: (pod) => graph.setPod(pod),
+    remove: (pod) => graph.removePod(pod.metadata?.namespace ?? '', nameOf(pod)),
+    clear: () => graph.clearPods(),
   },
   persistentvolumes: {
-    set: (graph, volume) => graph.setVolume(volume),
-    remove: (graph, volume) => graph.removeVolume(nameOf(volume)),
-    clear: (graph) => graph.clearVolumes(),
+    set: (volume) => graph.setVolume(volume),
+    remove: (volume) => graph.removeVolume(nameOf(volume)),
+    clear: () => graph.clearVolumes(),
   },
   volumeattachments: {
-    set: (graph, attachment) => graph.setAttachment(attachment as unknown as VolumeAttachment),
-    remove: (graph, attachment) => graph.removeDirect('attachment', nameOf(attachment)),
-    clear: (graph) => graph.clearDirect('attachment'),
+    set: (attachment) => graph.setAttachment(attachment as unknown as VolumeAttachment),
+    remove: (attachment) => graph.removeDirect('attachment', nameOf(attachment)),
+    clear: () => graph.clearDirect('attachment'),
   },
   resourceslices: {
-    set: (graph, slice) => graph.setSlice(slice as unknown as ResourceSlice),
-    remove: (graph, slice) => graph.removeDirect('slice', nameOf(slice)),
-    clear: (graph) => graph.clearDirect('slice'),
+    set: (slice) => graph.setSlice(slice as unknown as ResourceSlice),
+    remove: (slice) => graph.removeDirect('slice', nameOf(slice)),
+    clear: () => graph.clearDirect('slice'),
   },
-};
+});
 
 /** Keeps the graph in sync with the watch cache of one resource, such as pods. */
-class Feed {
-  readonly #source: GraphSource;
-  readonly #follower: CacheFollower;
-
-  constructor(source: GraphSource, handling: Handling, graph: NodeGraph) {
-    this.#source = source;
-    this.#follower = new CacheFollower(source.cache, {
-      set: (object) => handling.set(graph, object),
-      remove: (object) => handling.remove(graph, object),
-      clear: () => handling.clear(graph),
-    });
-  }
-
-  follow(): void {
-    this.#follower.follow();
-  }
-
-  async catchUp(): Promise<void> {
-    await this.#source.catchUp();
-    this.follow();
-  }
+interface Feed {
+  readonly source: GraphSource;
+  readonly follower: CacheFollower;
 }
 
 /** The node authorizer's graph, built from the objects in this server's watch caches. */
@@ -84,17 +60,19 @@ export class CachedNodePaths implements NodePaths {
 
   async has(node: string, kind: GraphKind, namespace: string, name: string): Promise<boolean> {
     const feeds = (this.#feeds ??= this.#makeFeeds());
-    for (const feed of feeds) feed.follow();
+    for (const { follower } of feeds) follower.follow();
     if (this.#graph.has(node, kind, namespace, name)) return true;
     // Catch up before denying: the kubelet may know of a pod from another API server before our cache has it.
-    await Promise.all(feeds.map((feed) => feed.catchUp()));
+    await Promise.all(feeds.map(({ source }) => source.catchUp()));
+    for (const { follower } of feeds) follower.follow();
     return this.#graph.has(node, kind, namespace, name);
   }
 
   #makeFeeds(): Feed[] {
-    return (Object.keys(handlings) as Watched[]).flatMap((resource) => {
+    const handlers = handlersFor(this.#graph);
+    return (Object.keys(handlers) as Watched[]).flatMap((resource) => {
       const source = this.#sourceOf(resource);
-      return source === undefined ? [] : [new Feed(source, handlings[resource], this.#graph)];
+      return source === undefined ? [] : [{ source, follower: new CacheFollower(source.cache, handlers[resource]) }];
     });
   }
 }

@@ -150,7 +150,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     ];
     for (const [what, bad, words] of cases) await t.rejects(issuers.authenticateToken(await bad), words, what);
     const bearer = new BearerAuthenticator([issuers], silentLog);
-    t.equal(await bearer.authenticateToken(await cases[0]![1]), undefined, 'clients do not learn the reason');
+    t.equal(await bearer.review(await cases[0]![1], []), undefined, 'clients do not learn the reason');
   });
 
   await t.test('expressions map claims and validate the user', async (t) => {

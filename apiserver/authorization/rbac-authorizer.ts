@@ -1,3 +1,4 @@
+import { aggregateMessages } from '../../api/meta/field-error.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
 import type { PolicyRule, RoleRef, Subject } from '../../api/types/rbac-v1.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
@@ -48,7 +49,7 @@ export class RbacAuthorizer implements Authorizer {
         return { allowed: true, reason: `RBAC: allowed by ${grant.describe()}` };
       }
     }
-    return { allowed: false, reason: problems.length === 0 ? '' : `RBAC: ${problems.join(', ')}` };
+    return { allowed: false, reason: problems.length === 0 ? '' : `RBAC: ${aggregateMessages(problems)}` };
   }
 
   /** Returns all rules for the user in a namespace, including cluster-wide ones. */

@@ -1,9 +1,11 @@
 /** Pure functions of role-based access control: they match subjects and rules. */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
-import type { RequestInfo } from '../request/request-info.ts';
-import type { User } from '../../api/meta/user.ts';
+import { pathMatches, type RequestInfo } from '../request/request-info.ts';
+import { serviceAccountUser, type User } from '../../api/meta/user.ts';
 
-const has = (list: readonly string[] | undefined, value: string): boolean => list?.includes(value) ?? false;
+/** True if the list has the value or `*`. */
+export const hasOrWildcard = (list: readonly string[] | undefined, value: string): boolean =>
+  list !== undefined && (list.includes(value) || list.includes('*'));
 
 /**
  * Returns the first subject that matches the user.
@@ -19,7 +21,7 @@ export function subjectOf(
     if (subject.kind === 'Group') return user.groups.includes(subject.name);
     if (subject.kind !== 'ServiceAccount') return false;
     const namespace = subject.namespace || bindingNamespace;
-    return namespace !== '' && user.name === `system:serviceaccount:${namespace}:${subject.name}`;
+    return namespace !== '' && user.name === serviceAccountUser(namespace, subject.name);
   });
 }
 
@@ -32,15 +34,12 @@ function resourceMatches(rule: PolicyRule, resource: string, subresource: string
   );
 }
 
-export const pathMatches = (pattern: string, path: string): boolean =>
-  pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')));
-
 export function ruleAllows(rule: PolicyRule, info: RequestInfo): boolean {
-  if (!has(rule.verbs, '*') && !has(rule.verbs, info.verb)) return false;
+  if (!hasOrWildcard(rule.verbs, info.verb)) return false;
   if (!info.isResourceRequest) return rule.nonResourceURLs?.some((pattern) => pathMatches(pattern, info.path)) ?? false;
   return (
-    (has(rule.apiGroups, '*') || has(rule.apiGroups, info.group)) &&
+    hasOrWildcard(rule.apiGroups, info.group) &&
     resourceMatches(rule, info.resource, info.subresource) &&
-    (!rule.resourceNames?.length || has(rule.resourceNames, info.name))
+    (!rule.resourceNames?.length || rule.resourceNames.includes(info.name))
   );
 }

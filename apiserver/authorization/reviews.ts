@@ -16,7 +16,7 @@ import { subjectAccessReview } from '../../api/kinds/authorization/subject-acces
 import type { Kind } from '../../api/kinds/kind.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { nonResourceRequest, type RequestInfo, resourceRequest } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import { authenticated } from '../authentication/authentication-stage.ts';
 import type { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
@@ -48,22 +48,9 @@ const userInfo = (user: User): UserInfo => ({
 function requestInfoOf(spec: SubjectAccessReviewSpec): RequestInfo {
   const asked = spec.resourceAttributes;
   if (asked === undefined) {
-    return {
-      isResourceRequest: false,
-      verb: spec.nonResourceAttributes?.verb ?? '',
-      path: spec.nonResourceAttributes?.path ?? '',
-      group: '',
-      version: '',
-      resource: '',
-      subresource: '',
-      namespace: '',
-      name: '',
-    };
+    return nonResourceRequest(spec.nonResourceAttributes?.verb ?? '', spec.nonResourceAttributes?.path ?? '');
   }
-  return {
-    isResourceRequest: true,
-    verb: asked.verb ?? '',
-    path: '',
+  return resourceRequest(asked.verb ?? '', {
     group: asked.group ?? '',
     version: asked.version || '*',
     resource: asked.resource ?? '',
@@ -71,7 +58,7 @@ function requestInfoOf(spec: SubjectAccessReviewSpec): RequestInfo {
     namespace: asked.namespace ?? '',
     name: asked.name ?? '',
     ...requestSelectors(asked),
-  };
+  });
 }
 
 async function decide(

@@ -1,6 +1,7 @@
 /** Pure functions that check if a user holds all the permissions that they want to grant. */
 import type { PolicyRule } from '../../api/types/rbac-v1.ts';
-import { pathMatches } from './rbac-rules.ts';
+import { pathMatches } from '../request/request-info.ts';
+import { hasOrWildcard } from './rbac-rules.ts';
 
 /** A single permission: one verb on a resource, on a named object, or on a non-resource URL. */
 type Right =
@@ -19,11 +20,8 @@ function* rightsOf(rule: PolicyRule): Generator<Right> {
   }
 }
 
-const holds = (list: readonly string[] | undefined, value: string): boolean =>
-  list !== undefined && (list.includes('*') || list.includes(value));
-
 function holdsResource(rule: PolicyRule, resource: string): boolean {
-  if (holds(rule.resources, resource)) return true;
+  if (hasOrWildcard(rule.resources, resource)) return true;
   const slash = resource.indexOf('/');
   return slash >= 0 && (rule.resources?.includes(`*${resource.slice(slash)}`) ?? false);
 }
@@ -32,9 +30,9 @@ const holdsUrl = (rule: PolicyRule, url: string): boolean =>
   rule.nonResourceURLs?.some((own) => pathMatches(own, url)) ?? false;
 
 function includes(rule: PolicyRule, right: Right): boolean {
-  if (!holds(rule.verbs, right.verb)) return false;
+  if (!hasOrWildcard(rule.verbs, right.verb)) return false;
   if ('url' in right) return holdsUrl(rule, right.url);
-  if (!holds(rule.apiGroups, right.group) || !holdsResource(rule, right.resource)) return false;
+  if (!hasOrWildcard(rule.apiGroups, right.group) || !holdsResource(rule, right.resource)) return false;
   if (!rule.resourceNames?.length) return true;
   return right.name !== undefined && rule.resourceNames.includes(right.name);
 }
@@ -72,8 +70,8 @@ type RuleMatcher = (rule: PolicyRule, value: string) => boolean;
  * permissions, and checking each would block the server.
  */
 const condensed = (rule: PolicyRule, held: readonly PolicyRule[]): PolicyRule => ({
-  verbs: representatives(rule.verbs, held, (own, verb) => holds(own.verbs, verb)),
-  apiGroups: representatives(rule.apiGroups ?? [], held, (own, group) => holds(own.apiGroups, group)),
+  verbs: representatives(rule.verbs, held, (own, verb) => hasOrWildcard(own.verbs, verb)),
+  apiGroups: representatives(rule.apiGroups ?? [], held, (own, group) => hasOrWildcard(own.apiGroups, group)),
   resources: representatives(rule.resources ?? [], held, holdsResource),
   resourceNames: representatives(
     rule.resourceNames ?? [],

@@ -1,18 +1,6 @@
 import type { Authorizer } from './authorizer.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { resourceRequest } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
-
-const info = (verb: string, name: string): RequestInfo => ({
-  isResourceRequest: true,
-  verb,
-  path: '',
-  group: 'certificates.k8s.io',
-  version: '*',
-  resource: 'signers',
-  subresource: '',
-  namespace: '',
-  name,
-});
 
 /** True if the user may approve, sign or attest for this signer, or for all signers of its domain. */
 export async function maySign(
@@ -22,7 +10,8 @@ export async function maySign(
   signerName: string,
 ): Promise<boolean> {
   for (const name of [signerName, `${signerName.split('/')[0]}/*`]) {
-    if ((await authorizer.authorize(user, info(verb, name))).allowed) return true;
+    const check = resourceRequest(verb, { group: 'certificates.k8s.io', version: '*', resource: 'signers', name });
+    if ((await authorizer.authorize(user, check)).allowed) return true;
   }
   return false;
 }

@@ -3,7 +3,7 @@ import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { builtInGroups } from '../../api/kinds/lookup.ts';
 import { newMethodNotAllowed, newNotAcceptable, newPathNotFound } from '../../api/meta/status.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
-import type { RequestContext } from '../request/request-context.ts';
+import { type RequestContext, sendPageNotFound } from '../request/request-context.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import { type AggregatedVersion, groupDiscoveryList } from './aggregated.ts';
 import { apiGroup, apiGroupList, apiResourceList, apiVersions, type Served } from './resource-lists.ts';
@@ -66,7 +66,7 @@ function sendNotFound({ served }: DiscoveryOptions, ctx: RequestContext): void {
   const [, root, group] = ctx.info.path.split('/');
   const isBuiltIn = builtInGroups.has(group ?? '') && served().some((info) => info.group === group);
   if (root === 'api' || isBuiltIn) throw newPathNotFound();
-  ctx.reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');
+  sendPageNotFound(ctx);
 }
 
 /** Returns the unaggregated discovery document of a path such as `/apis/apps/v1`. */

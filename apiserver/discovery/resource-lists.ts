@@ -1,6 +1,7 @@
 /** The unaggregated discovery documents: APIVersions, APIGroupList, APIGroup, APIResourceList. */
 import { createHash } from 'node:crypto';
 import { kindOf } from '../../api/kinds/lookup.ts';
+import { compareText } from '../../api/meta/go-text.ts';
 import { apiVersionOf, parseGroupVersion } from '../../api/schema/schema.ts';
 import type { APIGroup, APIGroupList, APIResource, APIResourceList, APIVersions } from '../../api/types/meta-v1.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
@@ -85,6 +86,6 @@ export function apiResourceList(served: Served, group: string, version: string):
     // As in Kubernetes, the core group's list has no `apiVersion` field.
     ...(group === '' ? {} : { apiVersion: 'v1' }),
     groupVersion: apiVersionOf({ group, version }),
-    resources: isCustom ? resources : resources.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)),
+    resources: isCustom ? resources : resources.sort((a, b) => compareText(a.name, b.name)),
   };
 }

@@ -4,8 +4,8 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Printer } from '../printers/printer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
-import { partialOf, sendAny, tableOf } from './answer.ts';
-import { negotiateOrThrow } from './negotiation.ts';
+import { metaVersion, partialOf, sendAny, tableOf } from './answer.ts';
+import { type Form, negotiateOrThrow } from './negotiation.ts';
 import { selectorOf } from './request-options.ts';
 
 /** Objects that are computed for each request and never stored. */
@@ -29,20 +29,23 @@ export async function readComputed(
   if (verb !== 'get' && verb !== 'list') throw newMethodNotAllowed();
   if (computed.deprecation !== undefined) ctx.reply.warn(computed.deprecation);
   const form = negotiateOrThrow(ctx);
-  const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
   const selects = selectorOf(ctx, { fieldLabels: undefined }) ?? (() => true);
   const items = (await computed.list()).filter((object) =>
     verb === 'get' ? object.metadata?.name === name : selects({ object, outline: object }),
   );
-  const [first] = items;
-  if (verb === 'get' && first === undefined) {
+  if (verb === 'get' && items.length === 0) {
     throw newNotFound({ group: info.group, resource: info.kind.toLowerCase() }, name); // as in kube-apiserver
   }
   if (form.as === 'table') sendAny(ctx, 200, tableOf(ctx, printer, { info }, items, { nowMs }), form);
-  else if (verb === 'get')
-    sendAny(ctx, 200, form.as === 'partial' ? partialOf(first ?? {}) : { ...kind, ...first }, form);
-  else if (form.as === 'partial') {
-    const list = { kind: 'PartialObjectMetadataList', apiVersion: 'meta.k8s.io/v1', metadata: {} };
-    sendAny(ctx, 200, { ...list, items: items.map(partialOf) }, form);
-  } else sendAny(ctx, 200, { ...kind, kind: `${info.kind}List`, metadata: {}, items }, form);
+  else sendComputed(ctx, info, items, form);
+}
+
+/** Answers a get with the first item, or a list with all items. `form` must not be a table. */
+export function sendComputed(ctx: RequestContext, info: ResourceInfo, items: readonly KubeObject[], form: Form): void {
+  const isPartial = form.as === 'partial';
+  const kind = isPartial ? 'PartialObjectMetadata' : info.kind;
+  const apiVersion = isPartial ? metaVersion : apiVersionOf(info);
+  const shown = isPartial ? items.map(partialOf) : items;
+  if (ctx.info.verb === 'get') sendAny(ctx, 200, { kind, apiVersion, ...shown[0] }, form);
+  else sendAny(ctx, 200, { kind: `${kind}List`, apiVersion, metadata: {}, items: shown }, form);
 }

@@ -35,7 +35,7 @@ export interface Fairness {
   stop(): void;
 }
 
-function live<T>(storages: Storages, entry: ResourceEntry): LiveObjects<T> {
+export function liveObjects<T>(storages: Storages, entry: ResourceEntry): LiveObjects<T> {
   const { prefix, store } = storages.of(entry);
   return {
     get changes() {
@@ -62,8 +62,8 @@ export function createFairness(limits: Limits = limitsDefault, storages: Storage
     const entry = entryFor(group, version, resource);
     return entry === undefined ? 1 : storages.of(entry).store.cache.size;
   };
-  const schemas = live<FlowSchema>(storages, flowSchema);
-  const levels = live<PriorityLevelConfiguration>(storages, priorityLevelConfiguration);
+  const schemas = liveObjects<FlowSchema>(storages, flowSchema);
+  const levels = liveObjects<PriorityLevelConfiguration>(storages, priorityLevelConfiguration);
   const controller = new FlowController({
     schemas,
     levels,

@@ -48,7 +48,7 @@ const bootstrapOf = <T>(kind: string): T[] =>
 /**
  * These levels and schemas always exist, regardless of the store, so that no configuration can lock all clients out.
  */
-const mandatory = ['exempt', 'catch-all'];
+export const mandatory = ['exempt', 'catch-all'];
 
 function withMandatory<T extends { metadata?: { name?: string } }>(stored: readonly T[], defaults: readonly T[]): T[] {
   if (stored.length === 0) return [...defaults];

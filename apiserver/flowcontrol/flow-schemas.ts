@@ -8,9 +8,7 @@ import type {
 } from '../../api/types/flowcontrol-v1.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
-
-const has = (list: readonly string[] | undefined, value: string): boolean =>
-  list !== undefined && (list.includes(value) || list.includes('*'));
+import { hasOrWildcard } from '../authorization/rbac-rules.ts';
 
 function matchesSubject(subject: Subject, user: User): boolean {
   if (subject.kind === 'User') return subject.user?.name === '*' || subject.user?.name === user.name;
@@ -25,10 +23,10 @@ function matchesSubject(subject: Subject, user: User): boolean {
 }
 
 function matchesResource(rule: ResourcePolicyRule, info: RequestInfo): boolean {
-  if (!has(rule.verbs, info.verb) || !has(rule.apiGroups, info.group)) return false;
+  if (!hasOrWildcard(rule.verbs, info.verb) || !hasOrWildcard(rule.apiGroups, info.group)) return false;
   const resource = info.subresource === '' ? info.resource : `${info.resource}/${info.subresource}`;
-  if (!has(rule.resources, resource)) return false;
-  return info.namespace === '' ? rule.clusterScope === true : has(rule.namespaces, info.namespace);
+  if (!hasOrWildcard(rule.resources, resource)) return false;
+  return info.namespace === '' ? rule.clusterScope === true : hasOrWildcard(rule.namespaces, info.namespace);
 }
 
 /** As in Kubernetes, a pattern also matches the paths below it, with or without a final star. */
@@ -39,8 +37,9 @@ function matchesRule(rule: PolicyRulesWithSubjects, user: User, info: RequestInf
   if (!rule.subjects.some((subject) => matchesSubject(subject, user))) return false;
   if (info.isResourceRequest) return rule.resourceRules?.some((each) => matchesResource(each, info)) ?? false;
   return (
-    rule.nonResourceRules?.some((each) => has(each.verbs, info.verb) && matchesPath(each.nonResourceURLs, info.path)) ??
-    false
+    rule.nonResourceRules?.some(
+      (each) => hasOrWildcard(each.verbs, info.verb) && matchesPath(each.nonResourceURLs, info.path),
+    ) ?? false
   );
 }
 

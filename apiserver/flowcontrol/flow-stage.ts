@@ -1,6 +1,8 @@
+import { privilegedGroup } from '../authorization/union-authorizer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { Stage } from '../request/stage.ts';
 import { isLongRunning } from '../request/long-running.ts';
+import { readVerbs } from '../request/request-info.ts';
 import type { Classified, FlowController } from './flow-controller.ts';
 import type { Rejection } from './priority-level.ts';
 
@@ -62,8 +64,6 @@ export const flowStage =
     }
   };
 
-const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head']);
-
 /** Used if API Priority and Fairness is disabled. Limits concurrent reads and writes separately; 0 means no limit. */
 export function inFlightStage(readsMax: number, changesMax: number): Stage {
   let reads = 0;
@@ -75,7 +75,7 @@ export function inFlightStage(readsMax: number, changesMax: number): Stage {
     }
     const isRead = readVerbs.has(ctx.info.verb);
     const [now, max] = isRead ? [reads, readsMax] : [changes, changesMax];
-    const isAdmin = ctx.user?.groups.includes('system:masters') ?? false;
+    const isAdmin = ctx.user?.groups.includes(privilegedGroup) ?? false;
     if (max > 0 && now >= max && !isAdmin) {
       refuseAsTooMany(ctx);
       return;

@@ -4,14 +4,13 @@ import type { Log } from '../../base/log.ts';
 import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
+import { mandatory } from './flow-controller.ts';
 
 const group = 'flowcontrol.apiserver.k8s.io';
 const kinds = [
   { kind: 'PriorityLevelConfiguration', resource: 'prioritylevelconfigurations' },
   { kind: 'FlowSchema', resource: 'flowschemas' },
 ];
-/** The names of the objects whose spec is always reset to the default. */
-const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec';
 const periodMs = 60_000;
 
@@ -27,12 +26,12 @@ function wantedSpec(object: KubeObject, present: KubeObject): unknown {
  * and was never changed.
  */
 function isOurs({ metadata }: KubeObject): boolean {
-  if (mandatory.has(metadata?.name ?? '')) return true;
+  if (mandatory.includes(metadata?.name ?? '')) return true;
   const annotation = metadata?.annotations?.[autoUpdate];
   return annotation === undefined ? metadata?.generation === 1 : annotation === 'true';
 }
 
-async function maintain(store: ObjectStore): Promise<void> {
+export async function maintainFlowConfigurationOnce(store: ObjectStore): Promise<void> {
   for (const { kind, resource } of kinds) {
     const present = new Map((await store.list(group, resource)).map((object) => [object.metadata?.name, object]));
     for (const object of bootstrapObjects.filter((each) => each.kind === kind)) {
@@ -57,10 +56,8 @@ export async function maintainFlowConfiguration(
   while (!signal.aborted) {
     await sleep(periodMs, clock, signal).catch(() => {});
     if (signal.aborted) return;
-    await maintain(store).catch((error: unknown) =>
+    await maintainFlowConfigurationOnce(store).catch((error: unknown) =>
       log.debug({ err: error }, 'could not check the flow control configuration'),
     );
   }
 }
-
-export { maintain as maintainFlowConfigurationOnce };

@@ -8,7 +8,7 @@ import { goQuote } from '../../api/meta/go-text.ts';
 import { Counts, metric, metricsContentType, Series } from '../../base/metrics/metrics-text.ts';
 import type { HealthCheck } from './health-check.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
-import type { RequestContext } from '../request/request-context.ts';
+import { type RequestContext, sendPageNotFound } from '../request/request-context.ts';
 
 const roots = ['/livez', '/readyz', '/healthz'] as const;
 type Root = (typeof roots)[number];
@@ -129,7 +129,7 @@ async function answerOne(options: HealthOptions, root: Root, ctx: RequestContext
   const name = ctx.info.path.slice(root.length + 1);
   const check = checksOf(options, root).find((candidate) => candidate.name === name);
   if (check === undefined) {
-    ctx.reply.send(404, text, '404 page not found\n');
+    sendPageNotFound(ctx);
     return;
   }
   const failure = await failureOf(options, check);

@@ -3,10 +3,11 @@ import { systemClock } from '../../base/clock.ts';
 import { DurationHistogram, Histogram } from '../../base/metrics/duration-histogram.ts';
 import { histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { processMetrics } from '../../base/metrics/process-metrics.ts';
+import { applyMediaType } from '../endpoints/media-types.ts';
 import { eventLoopMetrics } from './event-loop-lag.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import type { RequestInfo } from '../request/request-info.ts';
+import { readVerbs, type RequestInfo } from '../request/request-info.ts';
 import { isLongRunning } from '../request/long-running.ts';
 
 export interface MetricsOptions {
@@ -35,7 +36,6 @@ const verbLabels: Readonly<Record<string, string>> = {
   delete: 'DELETE',
   deletecollection: 'DELETECOLLECTION',
 };
-const applyContentType = 'application/apply-patch+yaml';
 
 type ResourceName = Record<'group' | 'version' | 'resource' | 'subresource', string>;
 type Labels = ResourceName & Record<'verb' | 'scope', string>;
@@ -48,8 +48,6 @@ function scopeOf(info: RequestInfo): string {
   if (info.name !== '') return 'resource';
   return info.namespace === '' ? 'cluster' : 'namespace';
 }
-
-const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head']);
 
 const kindOf = ({ info }: RequestContext): 'readOnly' | 'mutating' =>
   readVerbs.has(info.verb) ? 'readOnly' : 'mutating';
@@ -162,7 +160,7 @@ export class ApiServerMetrics {
     const { info } = ctx;
     const { group, version, resource, subresource } =
       info.isResourceRequest && this.#options.serves(info) ? info : unknownResource;
-    const apply = ctx.method === 'PATCH' && ctx.headers['content-type']?.startsWith(applyContentType);
+    const apply = ctx.method === 'PATCH' && ctx.headers['content-type']?.startsWith(applyMediaType);
     return {
       verb: apply ? 'APPLY' : (verbLabels[info.verb] ?? 'other'),
       group,

@@ -16,9 +16,7 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   if (uid && uid !== pod.metadata?.uid) {
     throw refuse(`Precondition failed: UID in precondition: ${uid}, UID in object meta: ${pod.metadata?.uid ?? ''}`);
   }
-  if (resourceVersion && resourceVersion !== pod.metadata?.resourceVersion) {
-    throw refuse('the object has been modified; please apply your changes to the latest version and try again');
-  }
+  if (resourceVersion && resourceVersion !== pod.metadata?.resourceVersion) throw newConflict(bindingResource, name);
   if (pod.metadata?.deletionTimestamp) throw refuse(`pod ${name} is being deleted, cannot be assigned to a host`);
   if (pod.spec?.nodeName) throw refuse(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   if (pod.spec?.schedulingGates?.length) throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);

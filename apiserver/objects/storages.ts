@@ -1,3 +1,4 @@
+import { qualified } from '../../api/meta/status.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Storage } from '../storage/storage.ts';
@@ -133,7 +134,7 @@ export class Storages {
       if (!isStoredVersion(entry) || custom?.isStorage === false) continue;
       const kept =
         custom === undefined ? this.#byPath.get(storage) : this.#custom.get(`${storage}@${info.version}`)?.storage;
-      yield [info.group === '' ? info.resource : `${info.resource}.${info.group}`, kept?.store.cache.size ?? 0];
+      yield [qualified(info), kept?.store.cache.size ?? 0];
     }
   }
 }

@@ -3,7 +3,7 @@ import { newNotAcceptable } from '../../api/meta/status.ts';
 import { sendTagged } from '../discovery/send-tagged.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
-import type { RequestContext } from '../request/request-context.ts';
+import { type RequestContext, sendPageNotFound } from '../request/request-context.ts';
 import type { DocumentForm } from './document-maker.ts';
 import { byGroupVersion, hashOf, type Served } from './documents.ts';
 import { makeDocument } from './make-document.ts';
@@ -93,7 +93,7 @@ async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: 
   const path = withoutTrailingSlashes(ctx.info.path.replace(/^\/openapi\/v3\//, ''));
   const resources = byGroupVersion(options.served()).get(path);
   if (resources === undefined) {
-    ctx.reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');
+    sendPageNotFound(ctx);
     return;
   }
   const hash = hashOf(resources);

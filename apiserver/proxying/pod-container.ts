@@ -1,10 +1,8 @@
 import { newBadRequest } from '../../api/meta/status.ts';
+import { allContainers } from '../../api/pods/containers.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 
-const namesOf = ({ spec }: Pod): string[] =>
-  [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) =>
-    (list ?? []).map(({ name }) => name),
-  );
+const namesOf = (pod: Pod): string[] => allContainers(pod).map(({ name }) => name);
 
 /** Returns the requested container, or the only one. Throws 400 if it does not exist, or if the choice is ambiguous. */
 export function chosenContainer(pod: Pod, asked: string): string {

@@ -56,3 +56,7 @@ export interface RequestContext {
   /** the time of arrival by the monotonic clock */
   readonly startedMs: number;
 }
+
+/** Sends the plain-text 404 of Go's HTTP server. */
+export const sendPageNotFound = ({ reply }: RequestContext): void =>
+  reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');

@@ -33,17 +33,29 @@ const namespaceSubresources: ReadonlySet<string> = new Set(['status', 'finalize'
 export const isTrue = (value: string | null): boolean =>
   value !== null && value !== '0' && value.toLowerCase() !== 'false';
 
-const nonResource = (method: string, path: string): RequestInfo => ({
+const noResource = { group: '', version: '', resource: '', subresource: '', namespace: '', name: '' };
+
+export const nonResourceRequest = (verb: string, path: string): RequestInfo => ({
   isResourceRequest: false,
-  verb: method.toLowerCase(),
+  verb,
   path,
-  group: '',
-  version: '',
-  resource: '',
-  subresource: '',
-  namespace: '',
-  name: '',
+  ...noResource,
 });
+
+/** Describes a request to ask an authorizer about. Omitted fields are ''. */
+export const resourceRequest = (verb: string, fields: Partial<RequestInfo>): RequestInfo => ({
+  isResourceRequest: true,
+  verb,
+  path: '',
+  ...noResource,
+  ...fields,
+});
+
+/** Matches a `nonResourceURLs` pattern of an RBAC rule or an audit rule. */
+export const pathMatches = (pattern: string, path: string): boolean =>
+  pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')));
+
+export const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head']);
 
 function hasValidListOptions(query: URLSearchParams): boolean {
   if (!['limit', 'timeoutSeconds'].every((name) => /^([+-]?\d+)?$/.test(query.get(name) ?? ''))) return false;
@@ -94,10 +106,11 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
   const decoded = path.includes('%') ? decodeURIComponent(path) : path;
   const parts = segmentsOf(decoded);
   const root = parts.shift();
-  if (root !== 'api' && root !== 'apis') return nonResource(method, decoded);
+  if (root !== 'api' && root !== 'apis') return nonResourceRequest(method.toLowerCase(), decoded);
   const group = root === 'apis' ? parts.shift() : '';
   const version = parts.shift();
-  if (group === undefined || version === undefined || parts.length === 0) return nonResource(method, decoded);
+  if (group === undefined || version === undefined || parts.length === 0)
+    return nonResourceRequest(method.toLowerCase(), decoded);
 
   // Legacy paths such as /api/v1/watch/pods have the verb before the resource.
   const pathVerb = parts.length > 1 && (parts[0] === 'watch' || parts[0] === 'proxy') ? parts.shift() : undefined;

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { StatusError } from '../../api/meta/status.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
+import { sendPageNotFound } from '../request/request-context.ts';
 import { fakeContext, type FakeContext } from './fake-context.ts';
 
 export interface RouteServer {
@@ -26,7 +27,7 @@ async function answer(routes: readonly NonResourceRoute[], ctx: FakeContext): Pr
     if (!(error instanceof StatusError)) throw error;
     ctx.reply.json(error.code, error.status);
   }
-  if (!ctx.reply.sent) ctx.reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');
+  if (!ctx.reply.sent) sendPageNotFound(ctx);
 }
 
 export async function serveRoutes(routes: readonly NonResourceRoute[]): Promise<RouteServer> {

@@ -6,7 +6,8 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../base/clock.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
-import { partialOf, sendAny, tableOf } from '../endpoints/answer.ts';
+import { sendAny, tableOf } from '../endpoints/answer.ts';
+import { sendComputed } from '../endpoints/computed.ts';
 import { negotiateOrThrow } from '../endpoints/negotiation.ts';
 import { selectorOf } from '../endpoints/request-options.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
@@ -93,20 +94,14 @@ export class MetricsApi {
     const form = negotiateOrThrow(ctx, info);
     const found = info.namespaced ? await this.#pods(ctx) : await this.#nodes(ctx);
     const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
-    const [first] = found;
-    if (verb === 'get' && first === undefined) {
+    if (verb === 'get' && found.length === 0) {
       throw newNotFound(info, namespace === '' ? name : `${namespace}/${name}`);
     }
     const objects = found.map(({ object }) => object);
     if (form.as === 'table') {
       const rows = found.map(({ object, containers }) => rowOf({ ...kind, ...object }, containers));
       sendAny(ctx, 200, tableOf(ctx, printer, { info }, rows, { nowMs: clock.nowMs() }), form);
-    } else if (verb === 'get') {
-      sendAny(ctx, 200, form.as === 'partial' ? partialOf(first?.object ?? {}) : { ...kind, ...first?.object }, form);
-    } else if (form.as === 'partial') {
-      const list = { kind: 'PartialObjectMetadataList', apiVersion: 'meta.k8s.io/v1', metadata: {} };
-      sendAny(ctx, 200, { ...list, items: objects.map(partialOf) }, form);
-    } else sendAny(ctx, 200, { ...kind, kind: `${info.kind}List`, metadata: {}, items: objects }, form);
+    } else sendComputed(ctx, info, objects, form);
   }
 
   /** Returns the pods or nodes that a request selects. Throws 404 for a name that does not exist. */

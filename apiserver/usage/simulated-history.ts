@@ -1,10 +1,10 @@
 import { simulatedUse, type Use } from '../../api/pods/simulated-use.ts';
 import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
-import type { Container, Node, Pod } from '../../api/types/core-v1.ts';
+import type { Container, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
-import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { Slices } from '../../base/time/slices.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
+import { isSimulatedNode } from './usage-reader.ts';
 import { WorkloadLoads, type Share } from './workload-loads.ts';
 
 type Values = readonly (number | null)[];
@@ -65,8 +65,7 @@ export class SimulatedHistory {
 
   /** Returns undefined for a node that is not simulated. */
   async report(node: string, { range, namespace, podPrefix = '' }: UsageSelection): Promise<object | undefined> {
-    const { status } = ((await this.#store.get('', 'nodes', '', node)) ?? {}) as Node;
-    if (!isOfSimulatedRuntime(status?.nodeInfo?.containerRuntimeVersion ?? '')) return undefined;
+    if (!isSimulatedNode((await this.#store.get('', 'nodes', '', node)) ?? {})) return undefined;
     const nowMs = this.#clock.nowMs();
     const { periodMs, slots } = usageRanges[range];
     const endMs = Math.floor(nowMs / periodMs) * periodMs;

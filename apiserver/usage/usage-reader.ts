@@ -30,7 +30,7 @@ const runningIn = ({ status }: Pod) =>
 
 const isSimulatedPod = (pod: Pod): boolean =>
   runningIn(pod).some(({ containerID = '' }) => isOfSimulatedRuntime(containerID));
-const isSimulatedNode = ({ status }: Node): boolean =>
+export const isSimulatedNode = ({ status }: Node): boolean =>
   isOfSimulatedRuntime(status?.nodeInfo?.containerRuntimeVersion ?? '');
 
 /**

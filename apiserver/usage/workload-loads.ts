@@ -1,4 +1,4 @@
-import { isReady } from '../../api/meta/conditions.ts';
+import { conditionOf, isReady } from '../../api/meta/conditions.ts';
 import { loadAnnotation, loadIn, type Use } from '../../api/pods/simulated-use.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -29,8 +29,7 @@ function loadSinceMs({ metadata }: KubeObject): number {
   return Date.parse(owner?.time ?? metadata?.creationTimestamp ?? '') || 0;
 }
 
-const readySinceMs = ({ status }: Pod): number =>
-  Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '') || 0;
+const readySinceMs = (pod: Pod): number => Date.parse(conditionOf(pod, 'Ready')?.lastTransitionTime ?? '') || 0;
 
 const isUsable = (pod: Pod): boolean => pod.metadata?.deletionTimestamp === undefined && isReady(pod);
 

@@ -1,7 +1,7 @@
 import protobuf from 'protobufjs';
 import t from 'tap';
 import { approvalCondition } from '../../api/crd/approval.ts';
-import { pathMatches } from '../../apiserver/authorization/rbac-rules.ts';
+import { pathMatches } from '../../apiserver/request/request-info.ts';
 import { cpuMs } from '../../base/testing/effort.ts';
 import { messageFromJson } from '../../wire/proto/from-json.ts';
 

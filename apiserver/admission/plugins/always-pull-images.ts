@@ -1,4 +1,4 @@
-import { errorText, notSupported } from '../../../api/meta/field-error.ts';
+import { aggregateMessages, errorText, notSupported } from '../../../api/meta/field-error.ts';
 import { containersOf } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isFor, refusal } from '../admission.ts';
@@ -39,6 +39,6 @@ export const alwaysPullImages: AdmissionPlugin = {
     const first = texts[0];
     if (first === undefined) return;
     if (texts.length === 1) throw first;
-    throw refusal(request, `[${[...new Set(texts.map(({ message }) => message))].join(', ')}]`);
+    throw refusal(request, aggregateMessages(texts.map(({ message }) => message)));
   },
 };

@@ -1,10 +1,10 @@
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { parseSigningRequest } from '../../authorization/signing-request.ts';
+import { privilegedGroup } from '../../authorization/union-authorizer.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const signer = 'kubernetes.io/kube-apiserver-client';
-const forbiddenGroup = 'system:masters';
 
 /** Refuses CSRs for client certificates in the group system:masters, because that group bypasses authorization. */
 export const certificateSubjectRestriction: AdmissionPlugin = {
@@ -17,7 +17,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     if (spec.signerName !== signer) return;
     const parsed = await parseSigningRequest(spec.request);
     if ('problem' in parsed) throw refusal(request, `failed to parse CSR: ${parsed.problem}`);
-    if (!parsed.organizations.includes(forbiddenGroup)) return;
-    throw refusal(request, `use of ${signer} signer with ${forbiddenGroup} group is not allowed`);
+    if (!parsed.organizations.includes(privilegedGroup)) return;
+    throw refusal(request, `use of ${signer} signer with ${privilegedGroup} group is not allowed`);
   },
 };

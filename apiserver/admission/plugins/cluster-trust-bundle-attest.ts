@@ -1,19 +1,13 @@
-import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { goQuote } from '../../../api/meta/go-text.ts';
 import { maySign } from '../../authorization/signer-permission.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { changesOnlyGcFields } from '../../authorization/escalation-guard.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const signerOf = (object: KubeObject): string =>
   (object['spec'] as { signerName?: string } | undefined)?.signerName ?? '';
-
-/** Removes the fields that the garbage collector and storage migrations may change without the `attest` permission. */
-function withoutOwnership({ metadata, ...rest }: KubeObject): KubeObject {
-  const { ownerReferences: _, finalizers: __, managedFields: ___, resourceVersion: ____, ...kept } = metadata ?? {};
-  return { ...rest, metadata: kept };
-}
 
 /** To write a trust bundle that names a signer, a user needs the `attest` permission on that signer. */
 export const clusterTrustBundleAttest = (authorizer: Authorizer): AdmissionPlugin => ({
@@ -25,7 +19,7 @@ export const clusterTrustBundleAttest = (authorizer: Authorizer): AdmissionPlugi
     if (!isFor(request, 'certificates.k8s.io', 'clustertrustbundles')) return;
     const signer = signerOf(object);
     if (signer === '') return;
-    if (old !== undefined && semanticEqual(withoutOwnership(object), withoutOwnership(old))) return;
+    if (changesOnlyGcFields(object, old)) return;
     if (await maySign(authorizer, user, 'attest', signer)) return;
     throw refusal(request, `user not permitted to attest for signerName ${goQuote(signer)}`);
   },

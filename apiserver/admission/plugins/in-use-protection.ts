@@ -1,3 +1,4 @@
+import { qualified } from '../../../api/meta/status.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 /** Adds a finalizer to new objects, which blocks their deletion until a controller finds them unused and removes it. */
@@ -6,8 +7,7 @@ const protection = (name: string, finalizers: Readonly<Record<string, string>>):
   resources: Object.keys(finalizers),
   mutate(request) {
     if (request.operation !== 'CREATE' || request.subresource !== '' || request.object === undefined) return;
-    const { group, resource } = request.entry.info;
-    const finalizer = finalizers[group === '' ? resource : `${resource}.${group}`];
+    const finalizer = finalizers[qualified(request.entry.info)];
     if (finalizer === undefined) return;
     const { metadata } = request.object;
     const own = metadata?.finalizers ?? [];

@@ -1,3 +1,4 @@
+import { aggregateMessages } from '../../../api/meta/field-error.ts';
 import { formatQuantity, millisOf, unitsOf, zeroQuantity, type Quantity } from '../../../api/meta/quantity.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { quantityList, type QuantityList } from '../../../api/meta/quantity-list.ts';
@@ -143,11 +144,6 @@ function applyLimitDefaults({ spec }: LimitRange, pod: Pod): void {
   pod.metadata = { ...pod.metadata, annotations };
 }
 
-const aggregate = (problems: readonly string[]): string => {
-  const unique = [...new Set(problems)];
-  return unique.length === 1 ? (unique[0] as string) : `[${unique.join(', ')}]`;
-};
-
 /** Returns the kind of object to check. Pods need a check only when they are created or resized. */
 function kindToCheck(request: AdmissionRequest): 'pods' | 'claims' | undefined {
   const { operation, subresource, old } = request;
@@ -179,7 +175,7 @@ export const limitRanger = (store: ObjectStore): AdmissionPlugin => {
           what === 'pods'
             ? podProblems(range, request.object as unknown as Pod)
             : claimProblems(range, request.object as unknown as PersistentVolumeClaim);
-        if (problems.length > 0) throw refusal(request, aggregate(problems));
+        if (problems.length > 0) throw refusal(request, aggregateMessages(problems));
       }
     },
   };

@@ -2,10 +2,12 @@ import { goQuote } from '../../../api/meta/go-text.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { PodCertificateRequest } from '../../../api/types/certificates-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { mirrorAnnotation, refusal } from '../admission.ts';
+import { resourceRequest } from '../../request/request-info.ts';
+import { refusal } from '../admission.ts';
 
 const signerVerb = 'request-serviceaccounts-podcertificate-signer';
 
@@ -68,18 +70,14 @@ export async function checkPodCertificate(
     throw refusal(request, `PodCertificateRequest for pod ${goQuote(pod)} ${why}`);
   }
   if (mountsCertificateOf(stored, spec.signerName) || user === undefined) return;
-  const { allowed } = await authorizer.authorize(user, {
-    isResourceRequest: true,
-    verb: signerVerb,
-    path: '',
+  const check = resourceRequest(signerVerb, {
     group: 'certificates.k8s.io',
     version: 'v1',
     resource: spec.signerName.replaceAll('/', ':'),
-    subresource: '',
     namespace,
     name: spec.serviceAccountName,
   });
-  if (allowed) return;
+  if ((await authorizer.authorize(user, check)).allowed) return;
   throw refusal(
     request,
     `pod ${goQuote(pod)} does not mount a podCertificate projected volume for signer ${goQuote(spec.signerName)}`,

@@ -1,14 +1,15 @@
 import { goQuote } from '../../../api/meta/go-text.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
-import { newNotFound } from '../../../api/meta/status.ts';
+import { newNotFound, qualified } from '../../../api/meta/status.ts';
 import { referencedKind } from '../../../api/pods/pod-references.ts';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import type { Node, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import { nodeIdentity } from '../../authorization/node-identity.ts';
 import { parseSigningRequest } from '../../authorization/signing-request.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { mirrorAnnotation, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { forbiddenLabels } from './node-labels.ts';
 import { checkPodCertificate } from './node-pod-certificate.ts';
@@ -17,8 +18,7 @@ import { checkNodeToken } from './node-token-request.ts';
 const kubeletSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet'];
 const leaseNamespace = 'kube-node-lease';
 
-const quoted = (text: string): string => goQuote(text);
-const operationText = ({ operation }: AdmissionRequest): string => quoted(operation);
+const operationText = ({ operation }: AdmissionRequest): string => goQuote(operation);
 const nameOf = ({ name, object }: AdmissionRequest): string => name || (object?.metadata?.name ?? '');
 
 /** Restricts kubelets to their own objects, and refuses changes that would give them more access. */
@@ -46,9 +46,8 @@ class NodeRestriction implements AdmissionPlugin {
   async mutate(request: AdmissionRequest): Promise<void> {
     const node = nodeIdentity(request.user);
     if (node === undefined) return;
-    if (node === '') throw refusal(request, `could not determine node from user ${quoted(request.user?.name ?? '')}`);
-    const { group, resource } = request.entry.info;
-    switch (group === '' ? resource : `${resource}.${group}`) {
+    if (node === '') throw refusal(request, `could not determine node from user ${goQuote(request.user?.name ?? '')}`);
+    switch (qualified(request.entry.info)) {
       case 'pods':
         return this.#pods(node, request);
       case 'nodes':
@@ -85,14 +84,14 @@ class NodeRestriction implements AdmissionPlugin {
         throw refusal(request, `node ${node} can only evict pods with spec.nodeName set to itself`);
       }
       default: {
-        const sub = quoted(request.subresource);
+        const sub = goQuote(request.subresource);
         throw refusal(request, `unexpected pod subresource ${sub}, only 'status' and 'eviction' are allowed`);
       }
     }
   }
 
   async #pod(node: string, request: AdmissionRequest): Promise<void> {
-    const who = `node ${quoted(node)}`;
+    const who = `node ${goQuote(node)}`;
     if (request.operation === 'CREATE') return this.#newPod(node, request);
     if (request.operation !== 'DELETE') {
       throw refusal(
@@ -107,11 +106,11 @@ class NodeRestriction implements AdmissionPlugin {
   }
 
   async #newPod(node: string, request: AdmissionRequest): Promise<void> {
-    const who = `node ${quoted(node)}`;
+    const who = `node ${goQuote(node)}`;
     const pod = request.object as unknown as Pod;
     const refuse = (why: string): Error => refusal(request, why);
     if (pod.metadata?.annotations?.[mirrorAnnotation] === undefined) {
-      throw refuse(`pod does not have ${quoted(mirrorAnnotation)} annotation, ${who} can only create mirror pods`);
+      throw refuse(`pod does not have ${goQuote(mirrorAnnotation)} annotation, ${who} can only create mirror pods`);
     }
     if (pod.spec?.nodeName !== node) throw refuse(`${who} can only create pods with spec.nodeName set to itself`);
     const [owner, ...others] = pod.metadata.ownerReferences ?? [];
@@ -138,7 +137,7 @@ class NodeRestriction implements AdmissionPlugin {
 }
 
 function checkPodStatus(node: string, request: AdmissionRequest): void {
-  const who = `node ${quoted(node)}`;
+  const who = `node ${goQuote(node)}`;
   if (request.operation !== 'UPDATE') throw refusal(request, `unexpected operation ${operationText(request)}`);
   const pod = request.object as unknown as Pod;
   const old = request.old as unknown as Pod;
@@ -157,9 +156,9 @@ function checkPodStatus(node: string, request: AdmissionRequest): void {
 }
 
 function checkNode(node: string, request: AdmissionRequest): void {
-  const who = `node ${quoted(node)}`;
+  const who = `node ${goQuote(node)}`;
   const name = nameOf(request);
-  if (name !== node) throw refusal(request, `${who} is not allowed to modify node ${quoted(name)}`);
+  if (name !== node) throw refusal(request, `${who} is not allowed to modify node ${goQuote(name)}`);
   if (request.operation === 'DELETE') return;
   const object = request.object as unknown as Node;
   const old = request.old as unknown as Node | undefined;
@@ -203,12 +202,12 @@ function checkClaim(node: string, request: AdmissionRequest): void {
   const now = claimWithoutKubeletFields(request.object as unknown as PersistentVolumeClaim);
   if (semanticEqual(now, claimWithoutKubeletFields(request.old as unknown as PersistentVolumeClaim))) return;
   const what = 'is not allowed to update fields other than status.quantity and status.conditions';
-  throw refusal(request, `node ${quoted(node)} ${what}`);
+  throw refusal(request, `node ${goQuote(node)} ${what}`);
 }
 
 function checkLease(node: string, request: AdmissionRequest): void {
   if (request.namespace !== leaseNamespace) {
-    throw refusal(request, `can only access leases in the ${quoted(leaseNamespace)} system namespace`);
+    throw refusal(request, `can only access leases in the ${goQuote(leaseNamespace)} system namespace`);
   }
   if (nameOf(request) === node) return;
   throw refusal(request, 'can only access node lease with the same name as the requesting node');

@@ -8,6 +8,7 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { refusal } from '../admission.ts';
 import { type AdmissionRequest } from '../../objects/admission-plugin.ts';
+import { resourceRequest } from '../../request/request-info.ts';
 
 const audienceResource = 'request-serviceaccounts-token-audience';
 
@@ -71,17 +72,12 @@ export async function checkNodeToken(
   const audience = audiences[0] ?? '';
   if (await needsAudience(store, pod, audience)) return;
   if (request.user === undefined) return;
-  const { allowed } = await authorizer.authorize(request.user, {
-    isResourceRequest: true,
-    verb: audienceResource,
-    path: '',
-    group: '',
+  const check = resourceRequest(audienceResource, {
     version: 'v1',
     resource: audience,
-    subresource: '',
     namespace: request.namespace,
     name: request.name,
   });
-  if (allowed) return;
+  if ((await authorizer.authorize(request.user, check)).allowed) return;
   throw refusal(request, `${request.user.name} is not authorized to request tokens for audience ${goQuote(audience)}`);
 }

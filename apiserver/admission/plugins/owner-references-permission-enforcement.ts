@@ -2,22 +2,12 @@ import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import type { OwnerReference } from '../../../api/types/meta-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import type { RequestInfo } from '../../request/request-info.ts';
+import { type RequestInfo, resourceRequest } from '../../request/request-info.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
-const accessCheck = (more: Partial<RequestInfo>): RequestInfo => ({
-  isResourceRequest: true,
-  verb: 'update',
-  path: '',
-  group: '*',
-  version: '*',
-  resource: '*',
-  subresource: 'finalizers',
-  namespace: '',
-  name: '*',
-  ...more,
-});
+const accessCheck = (more: Partial<RequestInfo>): RequestInfo =>
+  resourceRequest('update', { group: '*', version: '*', resource: '*', subresource: 'finalizers', name: '*', ...more });
 
 /** Returns the owner references on which this request newly sets `blockOwnerDeletion`. */
 function newBlocking({ object, old }: AdmissionRequest): OwnerReference[] {

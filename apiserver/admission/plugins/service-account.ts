@@ -2,8 +2,10 @@ import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { podReferences } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod, ServiceAccount, Volume } from '../../../api/types/core-v1.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
+import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor, isNewPod, mirrorAnnotation, refusal } from '../admission.ts';
+import { isFor, isNewPod, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
 const accountDefault = 'default';
@@ -63,8 +65,6 @@ function checkMirror(request: AdmissionRequest, pod: Pod): void {
     }
   }
 }
-
-const isTrue = (text: string | undefined): boolean => /^(1|t|T|TRUE|true|True)$/.test(text ?? '');
 
 const containerProblem = (
   kind: string,
@@ -154,7 +154,7 @@ class ServiceAccountAdmission implements AdmissionPlugin {
       throw refusal(request, `no service account specified for pod ${request.namespace}/${pod.metadata?.name ?? ''}`);
     }
     const account = await this.#account(request, name);
-    if (!isTrue(account.metadata?.annotations?.[enforceAnnotation])) return;
+    if (!goBoolean(account.metadata?.annotations?.[enforceAnnotation] ?? '')) return;
     const allowed = new Set((account.secrets ?? []).map((secret) => secret.name ?? ''));
     const problem = isDebug
       ? ((pod.spec?.ephemeralContainers ?? [])

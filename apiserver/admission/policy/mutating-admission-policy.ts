@@ -1,21 +1,20 @@
 import { messageOf } from '../../../base/message-of.ts';
-import { newForbidden, type StatusError } from '../../../api/meta/status.ts';
+import type { StatusError } from '../../../api/meta/status.ts';
 import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
 } from '../../../api/types/admissionregistration-v1.ts';
 import { fillDefaults } from '../../objects/object-preparation.ts';
-import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
-import type { Authorization, Subject } from '../evaluation.ts';
+import { refusal } from '../admission.ts';
+import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
 import { hooksFor, nameOf, type Hook, type Invocation } from './invocations.ts';
 import { compileMutatingPolicy, conditionsOf, mutateOnce } from './mutating-program.ts';
-import { authorizationOf, namespaceFor, subjectOf } from './policy-subject.ts';
-import { shownName } from './validating-admission-policy.ts';
+import { namespaceFor, subjectOf } from './policy-subject.ts';
 
 type Policy = MutatingAdmissionPolicy & KubeObject;
 type Binding = MutatingAdmissionPolicyBinding & KubeObject;
@@ -33,9 +32,9 @@ interface Problem {
 }
 
 /** Creates the error from the first problem, with all problems as causes. */
-const refusal = (request: AdmissionRequest, problems: readonly Problem[]): StatusError => {
+const policyRefusal = (request: AdmissionRequest, problems: readonly Problem[]): StatusError => {
   const [first] = problems;
-  const error = newForbidden(groupResourceOf(request.entry), shownName(request), '');
+  const error = refusal(request, '');
   const { status } = error;
   status.message = first!.text;
   if (first!.reason !== '') status.reason = first!.reason;
@@ -88,7 +87,7 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
     if (hooks.length === 0) return;
     request.reinvocation?.begins(pluginName, request.object);
     const namespace = await namespaceFor(request, store);
-    const authorization = authorizationOf(authorizer, request);
+    const authorization = new Authorization(authorizer, request.user);
     const problems: Problem[] = [];
     const note = (policy: Policy, binding: Binding | undefined, message: string, reason: string): void => {
       if (policy.spec?.failurePolicy !== 'Ignore')
@@ -109,6 +108,6 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
       }
     }
     request.reinvocation?.ends(pluginName, request.object);
-    if (problems.length > 0) throw refusal(request, problems);
+    if (problems.length > 0) throw policyRefusal(request, problems);
   },
 });

@@ -3,14 +3,13 @@ import type { CelValue } from '../../../api/cel/values.ts';
 import { fromJson } from '../../../api/cel/json-values.ts';
 import { dynType, type CelType } from '../../../api/cel/types.ts';
 import type { Variable } from '../../../api/types/admissionregistration-v1.ts';
-import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import { compileExpression, environmentOf, type Expression } from '../../../api/cel/admission-environment.ts';
 import type { Budget } from '../expression-budget.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
-import { Activation, Authorization, PolicyVariables, type Subject } from '../evaluation.ts';
+import { Activation, type Authorization, PolicyVariables, type Subject } from '../evaluation.ts';
 import { inVersion, isNamespaceObject } from '../matching.ts';
 
 /** Compiles `variables`. Each can use the previous ones. */
@@ -51,9 +50,6 @@ export const subjectOf = async (
   namespace,
   authorization,
 });
-
-export const authorizationOf = (authorizer: Authorizer, request: AdmissionRequest): Authorization =>
-  new Authorization(authorizer, request.user);
 
 /** Returns a function that looks up the CEL variables of a policy's expressions by name. */
 export const policyLookup = (

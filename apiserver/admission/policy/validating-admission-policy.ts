@@ -1,16 +1,17 @@
 import { messageOf } from '../../../base/message-of.ts';
-import { newForbidden, type StatusError } from '../../../api/meta/status.ts';
+import type { StatusError } from '../../../api/meta/status.ts';
 import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../../../api/types/admissionregistration-v1.ts';
-import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
+import { refusal } from '../admission.ts';
+import { Authorization } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { hooksFor, nameOf, type Hook, type Invocation } from './invocations.ts';
-import { authorizationOf, namespaceFor, subjectOf } from './policy-subject.ts';
+import { namespaceFor, subjectOf } from './policy-subject.ts';
 import { compileValidatingPolicy, validateOnce, type Verdict } from './validating-program.ts';
 
 type Policy = ValidatingAdmissionPolicy & KubeObject;
@@ -34,14 +35,10 @@ const codes: Readonly<Record<string, number>> = {
 /** the maximum number of failed validations that one audit event lists */
 const auditedFailuresMax = 50;
 
-/** Returns the name for error messages: the one in the request's URL, or else the object's name or generateName. */
-export const shownName = ({ name, object }: AdmissionRequest): string =>
-  name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
-
-const refusal = (request: AdmissionRequest, { policy, binding, message, reason }: Denial): StatusError => {
+const policyRefusal = (request: AdmissionRequest, { policy, binding, message, reason }: Denial): StatusError => {
   const bindingText = binding === undefined ? '' : ` with binding '${nameOf(binding)}'`;
   const text = `ValidatingAdmissionPolicy '${nameOf(policy)}'${bindingText} denied request: ${message}`;
-  const error = newForbidden(groupResourceOf(request.entry), shownName(request), text);
+  const error = refusal(request, text);
   const { status } = error;
   status.reason = reason;
   status.code = codes[reason] ?? 422;
@@ -128,7 +125,7 @@ export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Autho
     );
     if (hooks.length === 0) return;
     const outcome = new Outcome(request);
-    const authorization = authorizationOf(authorizer, request);
+    const authorization = new Authorization(authorizer, request.user);
     const namespace = await namespaceFor(request, store);
     for (const hook of hooks) {
       if ('message' in hook) {
@@ -146,6 +143,6 @@ export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Autho
     }
     outcome.publish();
     const [first] = outcome.denials;
-    if (first !== undefined) throw refusal(request, first);
+    if (first !== undefined) throw policyRefusal(request, first);
   },
 });

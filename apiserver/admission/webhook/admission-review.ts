@@ -46,19 +46,17 @@ export const reviewOf = ({ request, shown, object, old }: Subject, accepted: rea
   return { uid, version, body };
 };
 
-const invalid = (why: string): Error => new Error(why);
-
 /** Returns the operations of a response's patch. Throws if it is not a JSON patch. */
 export const operationsOf = ({ patch, patchType }: ReviewAnswer): readonly unknown[] => {
   if (patch === '') return [];
   // Go encodes a nil slice as null
   const operations: unknown = JSON.parse(withMarkedIntegers(Buffer.from(patch, 'base64').toString('utf8'))) ?? [];
   if (!Array.isArray(operations)) {
-    throw invalid(`json: cannot unmarshal ${typeof operations} into Go value of type jsonpatch.Patch`);
+    throw new Error(`json: cannot unmarshal ${typeof operations} into Go value of type jsonpatch.Patch`);
   }
-  if (!operations.every((one) => one === null || isObject(one))) throw invalid('an operation is not an object');
+  if (!operations.every((one) => one === null || isObject(one))) throw new Error('an operation is not an object');
   if (operations.length > 0 && patchType !== 'JSONPatch') {
-    throw invalid(`unsupported patch type ${JSON.stringify(patchType)}`);
+    throw new Error(`unsupported patch type ${JSON.stringify(patchType)}`);
   }
   return operations;
 };
@@ -68,13 +66,13 @@ const checkPatchV1 = (response: Record<string, unknown>, mutating: boolean): voi
   const type = response['patchType'];
   const hasType = type !== undefined && type !== null;
   if (!mutating) {
-    if (hasPatch) throw invalid('validating webhook may not return response.patch');
-    if (hasType) throw invalid('validating webhook may not return response.patchType');
+    if (hasPatch) throw new Error('validating webhook may not return response.patch');
+    if (hasType) throw new Error('validating webhook may not return response.patchType');
     return;
   }
-  if (hasPatch && !hasType) throw invalid('webhook returned response.patch but not response.patchType');
-  if (!hasPatch && hasType) throw invalid('webhook returned response.patchType but not response.patch');
-  if (type === '') throw invalid('webhook returned invalid response.patchType of ""');
+  if (hasPatch && !hasType) throw new Error('webhook returned response.patch but not response.patchType');
+  if (!hasPatch && hasType) throw new Error('webhook returned response.patchType but not response.patch');
+  if (type === '') throw new Error('webhook returned invalid response.patchType of ""');
 };
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
@@ -100,15 +98,15 @@ export const readReview = (review: Review, answer: unknown, mutating: boolean): 
   const { uid, version } = review;
   const json = isObject(answer) ? answer : {};
   const { response } = json;
-  if (!isObject(response)) throw invalid('webhook response was absent');
+  if (!isObject(response)) throw new Error('webhook response was absent');
   if (version === 'v1') {
     const own = textOf(response['uid']);
-    if (own !== uid) throw invalid(`expected response.uid="${uid}", got ${JSON.stringify(own)}`);
+    if (own !== uid) throw new Error(`expected response.uid="${uid}", got ${JSON.stringify(own)}`);
     const apiVersion = textOf(json['apiVersion']);
     const kind = textOf(json['kind']);
     if (apiVersion !== `${group}/v1` || kind !== 'AdmissionReview') {
       const got = `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`;
-      throw invalid(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`);
+      throw new Error(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`);
     }
     checkPatchV1(response, mutating);
   }

@@ -7,10 +7,9 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { checkedObject } from '../checked-object.ts';
-import type { Subject } from '../evaluation.ts';
+import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
-import { authorizationOf } from '../policy/policy-subject.ts';
 import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
@@ -68,7 +67,7 @@ export const mutatingAdmissionWebhook = (
     reinvocation?.begins(pluginName, request.object);
     for (const hook of hooks) {
       const { webhook } = hook;
-      const subject = await shouldCall(webhook, request, store, authorizationOf(authorizer, request));
+      const subject = await shouldCall(webhook, request, store, new Authorization(authorizer, request.user));
       const key = `${pluginName}/${hook.key}`;
       if (subject === undefined || reinvocation?.skips(key)) continue;
       const patch = await invokeWebhook(webhook, subject, services, 'admit');

@@ -1,9 +1,8 @@
 import type { ValidatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
-import type { Subject } from '../evaluation.ts';
+import { Authorization, type Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
-import { authorizationOf } from '../policy/policy-subject.ts';
 import { shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
@@ -22,7 +21,7 @@ export const validatingAdmissionWebhook = (
     if (store === undefined) return;
     const hooks = await webhooksOf<ValidatingWebhook>('validatingwebhookconfigurations', store);
     if (hooks.length === 0) return;
-    const authorization = authorizationOf(authorizer, request);
+    const authorization = new Authorization(authorizer, request.user);
     const calls: { hook: Hook<ValidatingWebhook>; subject: Subject }[] = [];
     for (const hook of hooks) {
       const subject = await shouldCall(hook.webhook, request, store, authorization);

@@ -69,10 +69,6 @@ export class ServiceRanges {
     this.#all = [primary, ...others];
   }
 
-  get cidrs(): string[] {
-    return this.#all.map(({ cidr }) => cidr);
-  }
-
   get families(): readonly IpFamily[] {
     return this.#all.map(({ family }) => family);
   }
