@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { allContainerStatuses } from '../api/pods/containers.ts';
 import type { ConfigMap, Pod } from '../api/types/core-v1.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
 import { configMaps, resourcePath, secrets } from '../client/resources.ts';
@@ -57,8 +58,7 @@ export async function inspectContainer(
     containersIn(pod.spec).find(([{ name }, at]) =>
       log ? name === log.container : `${field}.`.startsWith(`${at}.`),
     ) ?? [];
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  const { state, lastState } = statuses.find(({ name }) => name === container?.name) ?? {};
+  const { state, lastState } = allContainerStatuses(pod).find(({ name }) => name === container?.name) ?? {};
   const refusal = [state?.waiting, state?.terminated, lastState?.terminated].find((each) =>
     /^(StartError|ContainerCannotRun|(Run|Create)ContainerError)$/.test(each?.reason ?? ''),
   )?.message;

@@ -1,3 +1,5 @@
+import { counted } from '../../base/text/counted.ts';
+import { controllerOf } from '../../client/types.ts';
 import { briefOf } from './brief.ts';
 import { differencesOf } from './differences.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
@@ -64,9 +66,6 @@ function lastSpecChange(
   return undefined;
 }
 
-const groupOf = ({ metadata }: AnyObject): string =>
-  metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
-
 /** What a frame shows of a pod, or of a pod's owner such as a ReplicaSet. */
 interface Shown {
   readonly group: string;
@@ -84,13 +83,13 @@ function shownOf({ link, versions }: ObjectHistory, { object }: Version): Shown 
   }
   const { text, level } = briefOf(object);
   const first = versions.find((version) => version.object !== undefined)?.object ?? object;
-  return { group: groupOf(first), pod: { name: link.name, state: text, level } };
+  return { group: controllerOf(first)?.name ?? '', pod: { name: link.name, state: text, level } };
 }
 
 function eventOf({ link }: ObjectHistory, before: Shown | undefined, after: Shown | undefined): string {
   if (after === undefined) return `${link.name} is gone`;
   if (after.pod !== undefined) return before === undefined ? `${link.name} is new` : `${link.name}: ${after.pod.state}`;
-  return `${link.name} wants ${after.wanted} ${after.wanted === 1 ? 'pod' : 'pods'}`;
+  return `${link.name} wants ${counted(after.wanted ?? 0, 'pod')}`;
 }
 
 function groupsOf(shown: Iterable<Shown>): RolloutGroup[] {

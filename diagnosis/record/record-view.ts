@@ -1,4 +1,5 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
+import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { addToGroup } from '../../base/grouped.ts';
@@ -72,9 +73,7 @@ export class RecordView implements ClusterView {
       if (seen.has(likeness)) return [];
       seen.add(likeness);
       const pod = this.#record.versionAt(recorded, this.#atMs) as Pod | undefined;
-      const hasEnded =
-        pod?.metadata?.deletionTimestamp !== undefined || /Succeeded|Failed/.test(pod?.status?.phase ?? '');
-      return pod === undefined || hasEnded ? [] : [pod];
+      return pod !== undefined && isPodActive(pod) ? [pod] : [];
     });
   }
 

@@ -95,13 +95,22 @@ export const lastEvent = (events: readonly EventNote[], ...reasons: readonly str
  */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
 
+/** Replaces `$1`, `$2`, … in `text` with the groups of a match. */
+export const withGroups = (text: string, groups: RegExpExecArray): string =>
+  text.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
+
+export const missingSourceRule: Rule = [
+  /(configmap|secret) "([^"]+)" not found/i,
+  'the $1 $2 does not exist',
+  'Create it in this namespace, or correct its name.',
+];
+
 /** Returns the cause of the first rule that matches. `prefix` is prepended to the rule's description. */
 export function causeByRules(rules: readonly Rule[], prefix: string, message: string): Cause | undefined {
   for (const [pattern, what, advice, field] of rules) {
     const groups = pattern.exec(message);
     if (groups === null) continue;
-    const filled = (text: string): string => text.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
-    return bad(prefix + filled(what), message, filled(advice), { field });
+    return bad(prefix + withGroups(what, groups), message, withGroups(advice, groups), { field });
   }
   return undefined;
 }

@@ -1,11 +1,22 @@
-import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
+import { restartPolicyOf, isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
-import { bad, causeByRules, guess, lastEvent, warning, type Cause, type EventNote, type Rule } from './cause.ts';
+import {
+  bad,
+  causeByRules,
+  guess,
+  lastEvent,
+  warning,
+  type Cause,
+  type EventNote,
+  type Rule,
+  missingSourceRule,
+} from './cause.ts';
 import { msSince, namespaceOf, rechecked, type ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
 import { brokenProbeCause, probeCause } from './probe-causes.ts';
+import { wordsOf } from './spec-references.ts';
 
 /** A container with its pod, its path in the pod's spec, and its status. */
 export interface PodContainer {
@@ -30,11 +41,7 @@ const pauseMsMax = 300_000;
 
 /** Rules that match the error of a container that cannot start. Their `field` paths are relative to the container. */
 const startRules: readonly Rule[] = [
-  [
-    /(configmap|secret) "([^"]+)" not found/i,
-    'the $1 $2 does not exist',
-    'Create it in this namespace, or correct its name.',
-  ],
+  missingSourceRule,
   [
     /couldn't find key (\S+) in (\w+) (?:\S+\/)?(\S+)/i,
     'the $2 $3 has no key $1',
@@ -257,8 +264,8 @@ function runningCause(own: PodContainer): Cause | undefined {
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }
-  if (path.includes('init') && container.restartPolicy !== 'Always') {
-    const command = [...(container.command ?? []), ...(container.args ?? [])].join(' ');
+  if (path.includes('init') && !isSidecar(container)) {
+    const command = wordsOf(container).join(' ');
     const why = `It has run for ${ageText(runsMs)}${command && ` (${command.slice(0, 300)})`}. The other containers start when it ends.`;
     const advice = 'Its log may say what it waits for. If it should keep running, give it restartPolicy: Always.';
     return warning(`waits for its init container ${container.name}`, why, advice, { level, log, field: path });
@@ -293,8 +300,6 @@ export function containerCause(own: PodContainer): Cause | undefined {
     const started = container.lifecycle?.postStart && lastEvent(cluster.events(pod, container.name), 'Started');
     return started && msSince(started.lastAt, cluster) > 10_000 ? hookCause(own, 'The hook has not ended.') : undefined;
   }
-  const mayEnd = path.includes('init')
-    ? container.restartPolicy !== 'Always'
-    : restartPolicyOf(container, pod.spec) !== 'Always';
+  const mayEnd = path.includes('init') ? !isSidecar(container) : restartPolicyOf(container, pod.spec) !== 'Always';
   return mayEnd && terminated.exitCode === 0 ? undefined : exitCause(own);
 }

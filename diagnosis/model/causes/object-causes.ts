@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
 import { briefOf, faultyCondition } from '../brief.ts';
@@ -66,8 +67,7 @@ export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
   if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
   if ((podSizeCause((object as Pod).spec) ?? resizeCause(object as Pod)) !== undefined) return true;
-  const { containerStatuses = [], initContainerStatuses = [] } = (object as Pod).status ?? {};
-  return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
+  return allContainerStatuses(object as Pod).some(({ restartCount }) => restartCount > 0);
 }
 
 /** Estimates from an object's fields the time at which it broke. */

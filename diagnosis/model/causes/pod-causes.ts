@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
@@ -108,7 +109,7 @@ export function nodeDownCause({ spec }: Pod, cluster: ClusterView): Cause | unde
 }
 
 function containersCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const statuses = allContainerStatuses(pod);
   const causes = containersIn(pod.spec).flatMap(([container, path]) => {
     // a sidecar cannot fail a pod: the kubelet stops it after the other containers have ended
     if (pod.status?.phase === 'Failed' && container.restartPolicy === 'Always') return [];

@@ -1,4 +1,4 @@
-import type { Container } from '../../../api/types/core-v1.ts';
+import type { Container, Probe } from '../../../api/types/core-v1.ts';
 import { bad, guess, lastEvent, warning, type Cause, type EventNote } from './cause.ts';
 
 export type ProbeKind = 'liveness' | 'readiness' | 'startup';
@@ -15,9 +15,13 @@ const slowAdvice: Readonly<Record<ProbeKind, string>> = {
   startup: 'If the program is just slow to start, raise failureThreshold.',
 };
 
+/** Returns the number or name of the port that a probe connects to; undefined for an exec probe. */
+export const probedPort = (probe: Probe | undefined): number | string | undefined =>
+  (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
+
 function adviceFor(container: Container, kind: ProbeKind, message: string): string {
-  const { httpGet, tcpSocket, grpc, exec, timeoutSeconds = 1 } = container[`${kind}Probe`] ?? {};
-  const port = (httpGet ?? tcpSocket ?? grpc)?.port;
+  const { httpGet, exec, timeoutSeconds = 1 } = container[`${kind}Probe`] ?? {};
+  const port = probedPort(container[`${kind}Probe`]);
   const ports = container.ports ?? [];
   const isDeclared = ports.some(({ name, containerPort }) => port === name || port === containerPort);
   const status = Number(/statuscode: (\d+)/.exec(message)?.[1]);

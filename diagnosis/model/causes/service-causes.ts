@@ -19,6 +19,7 @@ import {
 } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { blockedCause, type PodPort } from './network-policies.ts';
+import { probedPort } from './probe-causes.ts';
 import { containersIn, servicesIn, settingsOf } from './spec-references.ts';
 
 export const sliceKind = 'endpointslices.discovery.k8s.io';
@@ -117,7 +118,7 @@ function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterVi
   });
 }
 
-const portsOf = ({ spec }: Pod): PodPort[] =>
+export const portsOf = ({ spec }: Pod): PodPort[] =>
   containersIn(spec).flatMap(([{ ports = [] }]) =>
     ports.map(({ containerPort, name, protocol = 'TCP' }) => ({ number: containerPort, name, protocol })),
   );
@@ -138,9 +139,7 @@ function mayListen(pod: Pod, port: ServicePort): boolean {
   const target = targetIn(pod, port);
   if (target === undefined) return false;
   const containers = containersIn(pod.spec).map(([container]) => container);
-  const probed = containers
-    .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
-    .map((probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port);
+  const probed = containers.flatMap((each) => [each.readinessProbe, each.livenessProbe].map(probedPort));
   const same = portsOf(pod).filter(({ number }) => number === target.number);
   if (same.length > 0) return same.some(({ protocol }) => protocol === target.protocol);
   const mentioned = new RegExp(`\\b${target.number}\\b`);

@@ -45,9 +45,11 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
   return found;
 }
 
+export const wordsOf = ({ command = [], args = [] }: Container): string[] => [...command, ...args];
+
 /** Joins a container's command, arguments and environment values into one string. */
-export const settingsOf = ({ command = [], args = [], env = [] }: Container): string =>
-  [...command, ...args, ...env.map(({ value }) => value ?? '')].join(' ');
+export const settingsOf = (container: Container): string =>
+  [...wordsOf(container), ...(container.env ?? []).map(({ value }) => value ?? '')].join(' ');
 
 /** Returns the Services whose DNS names, such as `db.shop.svc`, occur in a string. */
 export const servicesIn = (text: string): Reference[] =>

@@ -1,7 +1,7 @@
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
-import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule, missingSourceRule } from './cause.ts';
 import {
   firstCause,
   kindIds,
@@ -161,11 +161,7 @@ export const podClaimCause = (pod: Pod, cluster: ClusterView): Cause | undefined
   });
 
 const mountRules: readonly Rule[] = [
-  [
-    /(configmap|secret) "([^"]+)" not found/i,
-    'the $1 $2 does not exist',
-    'Create it in this namespace, or correct its name.',
-  ],
+  missingSourceRule,
   [
     /non-existent (?:config|secret) key: (\S+)/,
     'its volume names the key $1, which does not exist',

@@ -5,9 +5,10 @@ import { briefOf } from '../brief.ts';
 import { guess } from '../causes/cause.ts';
 import { kindIds, listOf, nameOf, namespaceOf, abbreviatedList } from '../causes/cluster-view.ts';
 import { blocksDns } from '../causes/network-policies.ts';
-import { containersIn } from '../causes/spec-references.ts';
+import { portsOf } from '../causes/service-causes.ts';
+import { wordsOf } from '../causes/spec-references.ts';
 import type { AnyObject } from '../object.ts';
-import { logContains, variablesOf, wordsOf, type Mistake, type Suspect } from './suspect.ts';
+import { logContains, variablesOf, type Mistake, type Suspect } from './suspect.ts';
 
 export const unresolved =
   /bad address|no such host|ENOTFOUND|EAI_AGAIN|NXDOMAIN|(not|n't) (resolve|translate host)|name or service not known|host not found|UnknownHost|failure in name resolution/i;
@@ -120,16 +121,14 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
   const lines = suspect.lines.filter((line) => unanswered.test(line));
   if (lines.length === 0) return [];
   const services = listOf<Service>(cluster, kindIds.Service, namespaceOf(pod));
-  const portsOf = ({ spec }: Service): number[] => (spec?.ports ?? []).map(({ port }) => port);
+  const numbersOf = ({ spec }: Service): number[] => (spec?.ports ?? []).map(({ port }) => port);
   const local = lines.findLast((line) => loopback.test(line));
   if (local !== undefined && pod.spec?.hostNetwork !== true) {
     const port = Number(/(?:localhost|127\.0\.0\.1|::1\]?)(?::|.{0,20}?port[ =])(\d+)/.exec(local)?.[1]);
-    const service = services.find((each) => portsOf(each).includes(port));
+    const service = services.find((each) => numbersOf(each).includes(port));
     const hasSidecar =
       (pod.spec?.containers.length ?? 0) > 1 || pod.spec?.initContainers?.some((each) => each.restartPolicy);
-    const isOwnPort = containersIn(pod.spec).some(([{ ports = [] }]) =>
-      ports.some(({ containerPort }) => containerPort === port),
-    );
+    const isOwnPort = portsOf(pod).some(({ number }) => number === port);
     if (isOwnPort || (hasSidecar && service === undefined)) return [];
     const holder = holderOf(suspect, (value) => loopback.test(value));
     return [
@@ -155,11 +154,11 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
         `${host}.`.startsWith(`${nameOf(each)}.${namespaceOf(pod)}.`),
     );
     // skip headless and ExternalName Services, because clients of those are not limited to the Service's ports
-    if (!service?.spec?.clusterIP || service.spec.clusterIP === 'None' || portsOf(service).includes(Number(port)))
+    if (!service?.spec?.clusterIP || service.spec.clusterIP === 'None' || numbersOf(service).includes(Number(port)))
       return [];
     const advice = 'Use a port of the Service.';
     return {
-      why: `The program connects to port ${port} of the Service ${nameOf(service)}, which has only ${portsOf(service).join(', ')}.`,
+      why: `The program connects to port ${port} of the Service ${nameOf(service)}, which has only ${numbersOf(service).join(', ')}.`,
       advice: logContains(suspect, port) ? advice : guess(advice),
       field: holderOf(suspect, (value) => value.includes(port))?.field,
     };

@@ -1,7 +1,8 @@
 import { guess } from '../causes/cause.ts';
-import { logContains, variablesOf, wordsOf, type Mistake, type Suspect } from './suspect.ts';
+import { wordsOf } from '../causes/spec-references.ts';
+import { logContains, variablesOf, type Mistake, type Suspect } from './suspect.ts';
 
-const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
+export const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
 const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';
 
 /** Checks whether the failing container (`suspect`) has its command line wrongly split into `command` and `args`. */

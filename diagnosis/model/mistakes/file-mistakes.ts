@@ -1,16 +1,18 @@
 import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
-import { containersIn } from '../causes/spec-references.ts';
+import { containersIn, wordsOf } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
-import { mountedFilesOf, mountsOf, originOf, logContains, wordsOf, type Mistake, type Suspect } from './suspect.ts';
+import { shell } from './command-mistakes.ts';
+import { mountedFilesOf, mountsOf, originOf, logContains, type Mistake, type Suspect } from './suspect.ts';
 
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
+const folderError = /is a directory|EISDIR|not a directory/i;
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Diagnoses CRLF line endings or a bad `#!` line in mounted scripts that the container's command or log mentions. */
 export function scriptMistakes(suspect: Suspect): Mistake[] {
   const words = wordsOf(suspect.container);
-  const isShell = /(^|\/)(ba|a|da|z|k)?sh$/.test(words[0] ?? '');
+  const isShell = shell.test(words[0] ?? '');
   return mountedFilesOf(suspect).flatMap((file): Mistake | [] => {
     const { name, value = '', field } = file;
     const isProgram = words[0] === name || logContains(suspect, `exec ${name}:`);
@@ -38,8 +40,7 @@ export const subPathMistakes = (suspect: Suspect): Mistake[] =>
     const names = files?.map(({ name }) => name);
     const cause = names && subPathCause(mount, title, names, field);
     if (cause === undefined) return [];
-    const isShown =
-      logContains(suspect, mount.mountPath) || logContains(suspect, /is a directory|EISDIR|not a directory/i);
+    const isShown = logContains(suspect, mount.mountPath) || logContains(suspect, folderError);
     return { why: cause.why, advice: isShown ? cause.advice : guess(cause.advice), field: cause.field };
   });
 
@@ -64,7 +65,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
   return mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files, title, field, volume }): Mistake | [] => {
     const names = files?.map(({ name }) => name);
     const isFileName = /\w\.(?!d$)\w+$/.test(mountPath) || names?.includes(baseOf(mountPath));
-    if (!subPath && names && isFileName && logContains(suspect, /is a directory|EISDIR|not a directory/i)) {
+    if (!subPath && names && isFileName && logContains(suspect, folderError)) {
       const base = baseOf(mountPath);
       const advice =
         names.length === 0

@@ -1,7 +1,8 @@
-import { guess } from '../causes/cause.ts';
+import { guess, withGroups } from '../causes/cause.ts';
+import { wordsOf } from '../causes/spec-references.ts';
 import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
 import { grantAdvice } from './grant-advice.ts';
-import { mountsOf, wordsOf, type Mistake, type Mount, type Suspect } from './suspect.ts';
+import { mountsOf, type Mistake, type Mount, type Suspect } from './suspect.ts';
 
 /** Computes the advice for a failing container (`suspect`). Returns undefined if the rule does not apply to it. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
@@ -166,7 +167,6 @@ export const logMistakes = (suspect: Suspect): Mistake[] =>
       const groups = pattern.exec(line);
       if (groups === null) return [];
       const advice = typeof advise === 'string' ? advise : advise(suspect, line);
-      const filled = meaning.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
-      return advice === undefined ? [] : { why: `From the log: ${filled}`, advice: guess(advice) };
+      return advice === undefined ? [] : { why: `From the log: ${withGroups(meaning, groups)}`, advice: guess(advice) };
     }),
   );

@@ -1,4 +1,5 @@
 import { guess } from '../causes/cause.ts';
+import { probedPort } from '../causes/probe-causes.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 const announcement =
@@ -12,8 +13,7 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
   });
   const failure = cluster.events(pod, container.name).findLast(({ reason }) => reason === 'Unhealthy')?.message ?? '';
   const kind = (['startup', 'liveness', 'readiness'] as const).find((each) => failure.toLowerCase().startsWith(each));
-  const { httpGet, tcpSocket, grpc } = (kind && container[`${kind}Probe`]) ?? {};
-  const asked = (httpGet ?? tcpSocket ?? grpc)?.port;
+  const asked = probedPort(kind && container[`${kind}Probe`]);
   const port = container.ports?.find(({ name }) => name && name === asked)?.containerPort ?? asked;
   if (listeners[0] === undefined || typeof port !== 'number' || !/refused/i.test(failure)) return [];
   const hosts = listeners.filter((listener) => listener.port === port).map(({ host }) => host);

@@ -120,7 +120,5 @@ export const mountedFilesOf = (suspect: Suspect): Setting[] =>
       : files.map((file) => ({ ...file, name: `${mountPath}/${file.name}` })),
   );
 
-export const wordsOf = ({ command = [], args = [] }: Container): string[] => [...command, ...args];
-
 export const logContains = ({ lines }: Suspect, text: string | RegExp): boolean =>
   lines.some((line) => (typeof text === 'string' ? line.includes(text) : text.test(line)));
