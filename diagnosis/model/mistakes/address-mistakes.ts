@@ -1,4 +1,5 @@
 import { matcherOfSet } from '../../../api/meta/labels.ts';
+import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
@@ -120,14 +121,14 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   const lines = suspect.lines.filter((line) => unanswered.test(line));
   if (lines.length === 0) return [];
-  const services = listOf<Service>(cluster, kindIds.Service, namespaceOf(pod));
+
   const numbersOf = ({ spec }: Service): number[] => (spec?.ports ?? []).map(({ port }) => port);
   const local = lines.findLast((line) => loopback.test(line));
   if (local !== undefined && pod.spec?.hostNetwork !== true) {
     const port = Number(/(?:localhost|127\.0\.0\.1|::1\]?)(?::|.{0,20}?port[ =])(\d+)/.exec(local)?.[1]);
+    const services = listOf<Service>(cluster, kindIds.Service, namespaceOf(pod));
     const service = services.find((each) => numbersOf(each).includes(port));
-    const hasSidecar =
-      (pod.spec?.containers.length ?? 0) > 1 || pod.spec?.initContainers?.some((each) => each.restartPolicy);
+    const hasSidecar = mainAndSidecars(pod).length > 1;
     const isOwnPort = portsOf(pod).some(({ number }) => number === port);
     if (isOwnPort || (hasSidecar && service === undefined)) return [];
     const holder = holderOf(suspect, (value) => loopback.test(value));
@@ -147,12 +148,7 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
   ];
   const addresses = texts.flatMap((text) => [...text.matchAll(/(?<![\w.-])([\w.-]+)(?::| port )(\d+)\b/g)]);
   return addresses.flatMap(([, host = '', port = '']) => {
-    const service = services.find(
-      (each) =>
-        host === each.spec?.clusterIP ||
-        host === nameOf(each) ||
-        `${host}.`.startsWith(`${nameOf(each)}.${namespaceOf(pod)}.`),
-    );
+    const service = serviceAt(host, suspect);
     // skip headless and ExternalName Services, because clients of those are not limited to the Service's ports
     if (!service?.spec?.clusterIP || service.spec.clusterIP === 'None' || numbersOf(service).includes(Number(port)))
       return [];

@@ -159,6 +159,9 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED 127.0.0.1:5432' }],
   [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED ::1:5432' }],
   [/port 80 of the Service db/, { ...service('db'), log: 'dial tcp 10.96.0.7:80: i/o timeout' }],
+  [/port 80 of the Service db/, { ...service('db', 'data'), log: 'dial tcp db.data:80: i/o timeout' }],
+  [/A server refuses/, { ...service('db'), log: 'dial tcp db.shop.example.com:443: connection refused' }],
+  [/its own pod/, { spec: { initContainers: [{ name: 'once', restartPolicy: 'Never' }] }, log: 'ECONNREFUSED ::1:80' }],
   [/in the background/, { ...command('sh', '-c', 'web &'), status: ended(0) }],
   [
     /web may not list pods/,

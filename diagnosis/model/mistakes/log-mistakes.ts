@@ -1,3 +1,4 @@
+import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { guess, withGroups } from '../causes/cause.ts';
 import { wordsOf } from '../causes/spec-references.ts';
 import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
@@ -57,10 +58,9 @@ const readOnlyAdvice: Advise = (suspect, line) => {
   return `Mount an emptyDir at that path${isSet ? ', or remove readOnlyRootFilesystem' : ''}.`;
 };
 
-const takenAdvice: Advise = ({ pod: { spec } }) => {
-  if (spec?.hostNetwork === true) return "Use another port. With hostNetwork, the pod shares the node's ports.";
-  const isAlone = spec?.containers.length === 1 && !spec.initContainers?.some(({ restartPolicy }) => restartPolicy);
-  return isAlone
+const takenAdvice: Advise = ({ pod }) => {
+  if (pod.spec?.hostNetwork === true) return "Use another port. With hostNetwork, the pod shares the node's ports.";
+  return mainAndSidecars(pod).length === 1
     ? 'The pod has no other container, so the program must be opening the port twice.'
     : 'Use another port. The containers of a pod share their ports.';
 };
