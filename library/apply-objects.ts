@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition } from '../api/types/apiextensions-v1.ts';
 import { decodeResourceList } from '../client/resource-list.ts';
 import { isObject } from '../base/json-object.ts';
-import { sleep, systemClock } from '../base/clock.ts';
+import { systemClock } from '../base/clock.ts';
 import { pollUntil } from '../base/time/poll-until.ts';
 import { UserError } from '../base/user-error.ts';
 import { ifFound, isNotFound } from '../client/api-errors.ts';
@@ -40,14 +40,11 @@ export async function findResource(
 
 async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppearLater: boolean): Promise<ResourceRef> {
   const { apiVersion, kind } = object;
-  const deadline = systemClock.monotonicMs() + (mayAppearLater ? servedWithinMs : 0);
-  for (;;) {
-    const found = await findResource(client, apiVersion, kind);
-    if (found !== undefined) return found;
-    if (systemClock.monotonicMs() >= deadline)
-      throw new ApiError(404, 'NotFound', `the API has no ${kind} in ${apiVersion}`);
-    await sleep(pollMs);
-  }
+  let found: ResourceRef | undefined;
+  const isServed = async (): Promise<boolean> => (found = await findResource(client, apiVersion, kind)) !== undefined;
+  await pollUntil(isServed, mayAppearLater ? servedWithinMs : 0, pollMs);
+  if (found === undefined) throw new ApiError(404, 'NotFound', `the API has no ${kind} in ${apiVersion}`);
+  return found;
 }
 
 /**

@@ -2,9 +2,11 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import pLimit from 'p-limit';
 import { makeFolderSync } from '../base/files/make-folder.ts';
-import { advanceWallClock, wallClockAheadMs, dayMs, sleep, systemClock } from '../base/clock.ts';
+import { advanceWallClock, wallClockAheadMs, dayMs } from '../base/clock.ts';
+import { endSignals } from '../base/system/end-signals.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
+import { pollUntil } from '../base/time/poll-until.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
 import { ApiError, type KubeClient } from '../client/types.ts';
 import {
@@ -298,13 +300,10 @@ class HostedCluster implements HostCalls {
   }
 
   async #leader(): Promise<string> {
-    const deadline = systemClock.monotonicMs() + leaderWithinMs;
-    for (;;) {
-      const leader = await this.#multiProcess.leader();
-      if (leader !== undefined) return leader;
-      if (systemClock.monotonicMs() > deadline) throw new UserError('no replica is the leader');
-      await sleep(pollMs);
-    }
+    let leader: string | undefined;
+    await pollUntil(async () => (leader = await this.#multiProcess.leader()) !== undefined, leaderWithinMs, pollMs);
+    if (leader === undefined) throw new UserError('no replica is the leader');
+    return leader;
   }
 }
 
@@ -335,6 +334,6 @@ export function hostCluster(readFlags: FlagReader, checkFlagNames: FlagChecker):
     let ending: Promise<void> | undefined;
     const end = (): void => void (ending ??= cluster.end().then(() => process.exit(0)));
     process.once('disconnect', end);
-    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, end);
+    for (const name of endSignals) process.once(name, end);
   });
 }

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import { notice } from '../../base/print.ts';
+import { endSignals } from '../../base/system/end-signals.ts';
 import type { RestoreFlags } from '../backup/snapshot-actions.ts';
 import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -32,7 +33,7 @@ async function addressOf(options: StoreOptions): Promise<StoreAddress> {
 
 function untilSignal(): AbortSignal {
   const abort = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(name, () => abort.abort());
+  for (const name of endSignals) process.once(name, () => abort.abort());
   return abort.signal;
 }
 

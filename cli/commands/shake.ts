@@ -4,6 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { dayMs, systemClock } from '../../base/clock.ts';
 import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { endSignals } from '../../base/system/end-signals.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { checkCommand } from '../../base/system/check-command.ts';
@@ -146,7 +147,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
 
 export async function shakeCommand(command: readonly string[], flags: ShakeFlags): Promise<void> {
   const abort = new AbortController();
-  for (const event of ['SIGINT', 'SIGTERM', 'SIGHUP', 'disconnect']) process.on(event, () => abort.abort());
+  for (const event of [...endSignals, 'disconnect']) process.on(event, () => abort.abort());
   process.stdout.on('error', () => abort.abort());
   killDescendantsOnExit(couldNotRun);
   const code = await shakeWith(command, flags, abort.signal).catch((error: unknown) => {

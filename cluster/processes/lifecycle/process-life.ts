@@ -1,5 +1,6 @@
 import type { Log } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
+import { endSignals } from '../../../base/system/end-signals.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { notifyReady } from './notify-systemd.ts';
 
@@ -36,7 +37,7 @@ async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
  */
 export async function runUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
   const signalled = new Promise<string>((resolve) => {
-    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, () => resolve(name));
+    for (const name of endSignals) process.once(name, () => resolve(name));
   });
   const readiness = parts.flatMap(({ ready }) => ready ?? []);
   let isStopping = false;
