@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { createCa } from '../../base/crypto/certificate.ts';
 import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
 import { noteStart, stateOf } from '../../cluster/processes/processes.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
@@ -39,6 +40,18 @@ void t.test("storeAddress lists this machine's replica, and then those of the ot
   const pem = join(dataDir, 'pem');
   const { endpoints } = storeAddress({ cacert: pem, cert: pem, key: pem }, dataDir);
   t.strictSame(endpoints, ['https://127.0.0.1:6464', 'https://127.0.0.1:6454']);
+});
+
+void t.test('storeAddress reads a certificate with its own key during a renewal', async (t) => {
+  const [old, renewed] = await Promise.all([createCa('old', 1), createCa('new', 1)]);
+  const pki = {
+    'etcd-ca.crt': old.cert,
+    'apiserver-etcd-client.crt': old.cert,
+    'apiserver-etcd-client.key': renewed.key,
+    'apiserver-etcd-client.next': renewed.cert,
+  };
+  const { dataDir } = saveState({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ pki }) });
+  t.strictSame(storeAddress({}, dataDir).tls, { ca: old.cert, cert: renewed.cert, key: renewed.key });
 });
 
 void t.test('storeAddress lists a paused replica last', async (t) => {

@@ -10,7 +10,7 @@ import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { type Layout, allReplicas, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
-import { isKnownToBe, readPkiFile, refuseOtherCluster, refuseWorker } from '../../cluster/cluster.ts';
+import { isKnownToBe, readPkiFile, refuseOtherCluster, refuseWorker, readPair } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
@@ -57,12 +57,8 @@ function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAdd
   requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
   refuseWorker(layout);
   refuseOtherCluster(layout);
-  const pki = (name: string): string => readPkiFile(layout.pkiDir, name);
-  const tls = {
-    ca: given.ca ?? pki('etcd-ca.crt'),
-    cert: given.cert ?? pki('apiserver-etcd-client.crt'),
-    key: given.key ?? pki('apiserver-etcd-client.key'),
-  };
+  const ca = given.ca ?? readPkiFile(layout.pkiDir, 'etcd-ca.crt');
+  const tls = { ...(given.cert === undefined ? readPair(layout.pkiDir, 'apiserver-etcd-client') : given), ca };
   const latest = (): StoreAddress => localAddress(loadState(layout.dataDir), given, user);
   // try paused replicas last: they accept connections, so a call to them ends only with its timeout
   const rank = (name: string): number => Number(isKnownToBe(layout, name, 'paused'));

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { createLog } from '../../base/log.ts';
@@ -13,6 +13,7 @@ import {
   onReservedPorts,
   withChoices,
   storeFlagsOf,
+  readPair,
 } from '../../cluster/cluster.ts';
 import { parseClusterConfig, saveState, type Layout } from '../../cluster/files.ts';
 import { runWholeCluster } from '../../cluster/host.ts';
@@ -74,8 +75,7 @@ export async function startReplayed({ folder, dataDir, about, port, revision }: 
   await restoreStore(layout, join(folder, 'store.db'), revision);
   mkdirSync(layout.runDir, { recursive: true });
   const socketPath = socketIn(layout.runDir, 'recorded');
-  const read = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
-  const tls = { cert: read('apiserver.crt'), key: read('apiserver.key') };
+  const tls = readPair(layout.pkiDir, 'apiserver');
   await serveRecordedNodes({ socketPath, folder, recordedAt: about.recordedAt, tls });
   const apiServer = {
     egress: new Egress({ cluster: { socketPath }, controlplane: { socketPath } }),

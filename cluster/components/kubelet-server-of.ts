@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import type { KubeletServerSettings } from '../../node/kubelet/server/kubelet-request.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { readPkiFile } from '../state/pki/pem-files.ts';
 import { servingPair } from '../state/pki/renewed-pair.ts';
 
 /**
@@ -15,6 +16,6 @@ export async function kubeletServerOf(
   log: Log,
 ): Promise<KubeletServerSettings | undefined> {
   if (!existsSync(join(layout.pkiDir, `${component}-server.crt`))) return undefined;
-  const clientCa = readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8');
+  const clientCa = readPkiFile(layout.pkiDir, 'ca.crt');
   return { port: 0, ...(await servingPair(layout, `${component}-server`, log)), clientCa };
 }

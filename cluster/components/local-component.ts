@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog, setStderrPath, type Log } from '../../base/log.ts';
@@ -19,6 +17,7 @@ import { latestLayout, loadState } from '../state/layout/state.ts';
 import { machineErrorText } from '../processes/lifecycle/machine-error.ts';
 import { installClockFault } from '../processes/faults/clock-fault.ts';
 import type { NamedServices } from '../balancer/names/serve-names.ts';
+import { readPkiFile } from '../state/pki/pem-files.ts';
 import { exportedKinds } from './log-export/export-settings.ts';
 import { auditLogOf } from './log-export/log-names.ts';
 import { componentRestarter } from '../plan/start/restart-crashed.ts';
@@ -127,7 +126,7 @@ async function runBalancer(layout: Layout, log: Log): Promise<void> {
           ...(hasProc && { runs: () => (isRemote ? mayAnswer(latest(), name) : isKnownToBe(layout, name, 'running')) }),
         };
       }),
-    ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),
+    ca: readPkiFile(layout.pkiDir, 'ca.crt'),
     log,
   });
   const { startLogExport } = await import('./log-export/start-log-export.ts');

@@ -1,6 +1,6 @@
 import { gatesFrom } from '../../api/schema/features.ts';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { startApiServer, type ApiServerOptions } from '../../apiserver/server.ts';
 import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
@@ -11,6 +11,7 @@ import { socketIn } from '../../base/net/unix-socket.ts';
 import { InProcessPort } from '../../wire/grpc/in-process.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { type EtcdMember, startEtcdMember } from '../../store/etcd/member/member.ts';
+import { readPkiFile } from '../state/pki/pem-files.ts';
 import type { ComponentOptions, ComponentSettings } from './component-options.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
 import { allReplicas, nodesElsewhere, type Layout, type ReplicaPlace } from '../state/layout/layout.ts';
@@ -125,12 +126,11 @@ async function frontProxyOf(
   layout: Layout,
   log: Log,
 ): Promise<Pick<ApiServerOptions, 'requestHeader' | 'proxyClient'>> {
-  const path = join(layout.pkiDir, 'front-proxy-ca.crt');
-  if (!existsSync(path)) return {};
+  if (!existsSync(join(layout.pkiDir, 'front-proxy-ca.crt'))) return {};
   return {
     proxyClient: await renewedPair(layout, 'front-proxy-client', log),
     requestHeader: {
-      clientCa: readFileSync(path, 'utf8'),
+      clientCa: readPkiFile(layout.pkiDir, 'front-proxy-ca.crt'),
       allowedNames: ['front-proxy-client'],
       usernameHeaders: ['X-Remote-User'],
       uidHeaders: ['X-Remote-Uid'],
@@ -240,12 +240,12 @@ export async function startReplica(
     ...access,
     securePort: replica.apiPort,
     tls: await servingPair(layout, 'apiserver', serverLog),
-    clientCa: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),
+    clientCa: readPkiFile(layout.pkiDir, 'ca.crt'),
     ...(await frontProxyOf(layout, serverLog)),
     serviceClusterIpRange: layout.config.network.serviceCidr,
     podCidr: layout.config.network.podCidr,
     ...networkOf(layout),
-    serviceAccounts: { signingKey: readFileSync(join(layout.pkiDir, 'sa.key'), 'utf8'), extends: true },
+    serviceAccounts: { signingKey: readPkiFile(layout.pkiDir, 'sa.key'), extends: true },
     // without controllers, namespaces have no service accounts, and this admission plugin would refuse all pods
     ...(options.controllers === false && { admission: { disable: ['ServiceAccount'] } }),
     featureGates: gatesFrom(layout.config.apiServer.featureGates),

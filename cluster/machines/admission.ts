@@ -1,6 +1,4 @@
 /** Handles a join on the inviting machine. `offer` is a dry run of `admit`, for the new machine's own checks. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
@@ -15,6 +13,7 @@ import { dialMachine, type Place } from '../link/port.ts';
 import { checked, hostsMax, isHost, isKey, isPort, list, object } from '../link/shapes.ts';
 import { type ObservedByInviter, planAdmission } from '../plan/plan-join.ts';
 import { type KeyHashes, keysInUse } from '../members/status/shared-settings.ts';
+import { readPkiFile } from '../state/pki/pem-files.ts';
 import { findInvitation, saveInvitation } from './invitations.ts';
 import { changeTable } from './stored-table.ts';
 
@@ -128,6 +127,6 @@ export async function admit(host: Host, key: string, opening: OpeningMessage): P
     throw error;
   });
   link.learn([{ key, hosts, port, stamp: 0 }]);
-  const read = (file: string): [string, string] => [file, readFileSync(join(layout.pkiDir, file), 'utf8')];
+  const read = (file: string): [string, string] => [file, readPkiFile(layout.pkiDir, file)];
   return { table, addresses: link.addresses, pki: Object.fromEntries(pkiFilesFor(used.isReplica).map(read)) };
 }

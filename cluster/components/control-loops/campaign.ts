@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { familyItems } from '../../../base/net/ip-block.ts';
 import type { Log } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
@@ -14,7 +12,7 @@ import { hasNodeNetwork } from '../../state/layout/node-network.ts';
 import { schedulerFileOf } from '../../state/layout/scheduler-configuration.ts';
 import { newIdentity } from './new-identity.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
-import { readPair } from '../../state/pki/pem-files.ts';
+import { readPair, readPkiFile } from '../../state/pki/pem-files.ts';
 import { pairPaths, renewedPair } from '../../state/pki/renewed-pair.ts';
 import type { LoopMonitor } from './loop-monitor.ts';
 import { leadInThread } from './lead-in-thread.ts';
@@ -54,9 +52,9 @@ function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settin
     ...(apiServer.address !== '' && {
       nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
     }),
-    rootCa: readFileSync(join(pkiDir, 'ca.crt'), 'utf8'),
+    rootCa: readPkiFile(pkiDir, 'ca.crt'),
     clusterSigning: readPair(pkiDir, 'ca'),
-    serviceAccountKey: readFileSync(join(pkiDir, 'sa.key'), 'utf8'),
+    serviceAccountKey: readPkiFile(pkiDir, 'sa.key'),
     nodeMonitorGraceMs: timeouts.nodeGracePeriod,
     nodeMonitorPeriodMs: Math.min(5000, Math.ceil(timeouts.nodeGracePeriod / 4)),
   };

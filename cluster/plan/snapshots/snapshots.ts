@@ -1,6 +1,5 @@
 import { isReady } from '../../../api/meta/conditions.ts';
-import { readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { changeGatePath } from '../../../apiserver/change-gate.ts';
 import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
 import type { EtcdClient, Operation } from '../../../apiserver/storage/etcd-client.ts';
@@ -12,7 +11,7 @@ import { controllerNames } from '../../../controllers/manager/controller-manager
 import { chosenControllers } from '../../../controllers/manager/controller-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { adminClient } from '../../state/pki/admin-client.ts';
-import { readPair } from '../../state/pki/pem-files.ts';
+import { readPair, readPkiFile } from '../../state/pki/pem-files.ts';
 import { planRestore } from './plan-restore.ts';
 import { eventSeconds } from './snapshot-file.ts';
 import { readState, type StoredState } from './stored-state.ts';
@@ -45,7 +44,7 @@ export class Snapshots {
     requireOwnStore(layout.config, 'a snapshot');
     this.#layout = layout;
     this.#apiUrls = apiUrls;
-    const ca = readFileSync(join(layout.pkiDir, 'etcd-ca.crt'), 'utf8');
+    const ca = readPkiFile(layout.pkiDir, 'etcd-ca.crt');
     const servers = layout.replicas.map(({ clientUrl }) => clientUrl);
     this.#store = new GrpcEtcdClient({ servers, tls: { ca, ...readPair(layout.pkiDir, 'apiserver-etcd-client') } });
   }

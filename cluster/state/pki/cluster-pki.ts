@@ -93,13 +93,8 @@ const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({
 
 /** Returns a warning if this machine's clock shows a time before the cluster was created. */
 export function clockWarning({ pkiDir }: Layout): string | undefined {
-  const file = join(pkiDir, 'ca.crt');
-  let validFrom: string;
-  try {
-    validFrom = new X509Certificate(readFileSync(file)).validFrom;
-  } catch {
-    return undefined; // the cluster is new, or ca.crt is damaged, which a later startup step reports
-  }
+  const validFrom = readCertificate(pkiDir, 'ca')?.validFrom;
+  if (validFrom === undefined) return undefined; // the cluster is new, or ca.crt is damaged, which a later step reports
   const now = new Date(machineTimeMs(systemClock));
   if (now >= new Date(validFrom)) return undefined;
   return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. The cluster will work once the clock is correct`;

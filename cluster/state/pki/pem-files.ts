@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { type PairPaths, certificateOf, readPairFiles, type KeyPair } from '../../../base/crypto/key-pair.ts';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { isDenied, noAccessText } from '../folders/cluster-owner.ts';
@@ -11,9 +12,8 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return '';
-    throw isDenied(error) ? new UserError(noAccessText(path)) : error;
+    if (isDenied(error)) throw new UserError(noAccessText(path));
+    return undefinedIfMissing(error) ?? '';
   }
 }
 
