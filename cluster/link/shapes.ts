@@ -1,5 +1,6 @@
 /** Validates JSON from other machines and untrusted clients. Each string and list has a maximum length. */
 import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../state/config/machine-table.ts';
+import { replicasMax } from '../state/layout/layout.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 
@@ -33,7 +34,7 @@ export function checked<T>(shape: Shape<T>, value: unknown): T {
 }
 
 export const machinesMax = 50;
-export const replicaNumberMax = 7;
+
 export const hostsMax = 16;
 
 export const isCount = whole(0, Number.MAX_SAFE_INTEGER);
@@ -52,7 +53,7 @@ export const isTable = object<MachineTable>({
     object<Machine>({
       name: isMachineName,
       key: isKey,
-      replicas: list(whole(1, replicaNumberMax), replicaNumberMax),
+      replicas: list(whole(1, replicasMax), replicasMax),
       nodes: list(whole(1, machinesMax), machinesMax),
       isLearner: yesOrNo,
       isFirst: yesOrNo,

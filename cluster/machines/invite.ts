@@ -8,13 +8,13 @@ import { ifFound } from '../../client/api-errors.ts';
 import { nodes } from '../../client/resources.ts';
 import { linkName, linkPortOffset, machineLabel, ownMachine, saveTable } from '../state/config/machine-table.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { type Layout, replicaPlace } from '../state/layout/layout.ts';
+import { type Layout, numbers, everyPlace } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
 import { loadState, saveState } from '../state/layout/state.ts';
 import { hostsOf, readAddressFile, writeAddressFile, type Listening } from '../link/addresses.ts';
 import { ensureIdentity, hashOf, newSecret } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
-import { isHost, isMachineName, isPort, replicaNumberMax } from '../link/shapes.ts';
+import { isHost, isMachineName, isPort } from '../link/shapes.ts';
 import { tokenText } from '../link/token.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
@@ -74,8 +74,7 @@ const isSameListening = (a: Listening | undefined, b: Listening): boolean =>
 
 /** Refuses a --port that the balancer or a present or future replica needs on each machine. */
 export function checkLinkPort({ port }: MachineChoices, config: ClusterConfig): void {
-  const replicas = Array.from({ length: replicaNumberMax }, (_, i) => replicaPlace(config, i + 1));
-  const needed = replicas.flatMap(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort]);
+  const needed = everyPlace({ config }).flatMap(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort]);
   if (port === undefined || ![config.port, config.port + 1, ...needed].includes(port)) return;
   throw new UserError(
     `the cluster itself needs port ${port}. Here, --port is the port for other machines; leave it out to use ${config.port + linkPortOffset}`,
@@ -113,8 +112,7 @@ async function checkCanInvite(layout: Layout): Promise<void> {
 
 /** Writes the initial machine table, in which this machine has all replicas and nodes. */
 function beginTable(layout: Layout, key: string, name: string): Layout {
-  const numbers = (list: readonly unknown[]): number[] => list.map((_, i) => i + 1);
-  const own = { name, key, replicas: numbers(layout.replicas), nodes: numbers(layout.nodes) };
+  const own = { name, key, replicas: numbers(layout.replicas.length), nodes: numbers(layout.nodes.length) };
   const machines = [{ ...own, isLearner: false, isFirst: true }];
   saveTable(layout.dataDir, { id: newSecret(), version: 1, machines, removed: [], own: key });
   return saveState(loadState(layout.dataDir).config);

@@ -1,6 +1,14 @@
 import { rfc3339 } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
-import { removalReasonOf, removedText, isVoting, linkName, type Machine } from '../state/config/machine-table.ts';
+import {
+  removalReasonOf,
+  removedText,
+  isVoting,
+  linkName,
+  type Machine,
+  replicaNamesOf,
+  nodeNamesOf,
+} from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { answerOf, type RemoteResult } from '../link/asked.ts';
@@ -16,11 +24,11 @@ import { splitBrainWarnings } from './rivals.ts';
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };
 
-const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
-  replicas: replicas.map((number) => ({
+const silentShare = (machine: Machine): MachineReport => ({
+  replicas: replicaNamesOf(machine).map((name) => ({
     ...noProcess,
     ...noMember,
-    name: `replica-${number}`,
+    name,
     health: 'unreachable',
     problems: [],
     apiReady: false,
@@ -29,13 +37,7 @@ const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
     lastLeaderChange: null,
     recentLeaderChanges: null,
   })),
-  nodes: nodes.map((number) => ({
-    ...noProcess,
-    name: `node-${number}`,
-    ready: null,
-    runtime: null,
-    runtimeNote: null,
-  })),
+  nodes: nodeNamesOf(machine).map((name) => ({ ...noProcess, name, ready: null, runtime: null, runtimeNote: null })),
 });
 
 const byNumber = (a: ReplicaStatus | NodeStatus, b: ReplicaStatus | NodeStatus): number =>

@@ -9,7 +9,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { connectUnix, listenUnix, socketIn } from '../../base/net/unix-socket.ts';
-import { otherMachines, ownMachine, type Machine } from '../state/config/machine-table.ts';
+import { otherMachines, ownMachine, type Machine, nodeNamesOf } from '../state/config/machine-table.ts';
 import { everyPlace, type Layout } from '../state/layout/layout.ts';
 import { monitoredParts, monitoringSocket } from '../state/layout/monitored-ports.ts';
 import type { Link } from '../link/link.ts';
@@ -40,7 +40,7 @@ export function mirroredOf(layout: Layout, owner: Machine, user: Machine): Mirro
   ]);
   return [
     ...all.filter(({ isOfStore }) => !isOfStore || user.replicas.length > 0),
-    ...owner.nodes.map((number) => ({ name: `node-${number}`, at: socketIn(layout.runDir, `node-${number}`) })),
+    ...nodeNamesOf(owner).map((name) => ({ name, at: socketIn(layout.runDir, name) })),
   ];
 }
 

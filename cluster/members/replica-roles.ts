@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
-import { isVoting, otherMachines, ownMachine, readStateFile } from '../state/config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine, readStateFile, replicaNamesOf } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { UserError } from '../../base/user-error.ts';
 
@@ -34,9 +34,7 @@ export const staysLearner = ({ config: { machines } }: Layout): boolean =>
 
 /** Returns the names of the voters on other machines. */
 export const votersElsewhere = ({ config }: Layout): string[] =>
-  otherMachines(config.machines)
-    .filter(isVoting)
-    .flatMap(({ replicas }) => replicas.map((number) => `replica-${number}`));
+  otherMachines(config.machines).filter(isVoting).flatMap(replicaNamesOf);
 
 /** Returns the names of the voting replicas of all machines. Local replicas with a special role do not count. */
 export function votersOf(layout: Layout): string[] {

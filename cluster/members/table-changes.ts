@@ -4,7 +4,8 @@ import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { isVoting, removedKeysMax, type Machine, type MachineTable } from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
-import { machinesMax, replicaNumberMax } from '../link/shapes.ts';
+import { machinesMax } from '../link/shapes.ts';
+import { numbers, replicasMax } from '../state/layout/layout.ts';
 
 export interface JoiningMachine {
   readonly name: string;
@@ -14,7 +15,7 @@ export interface JoiningMachine {
 }
 
 const freeNumbers = (taken: readonly number[], max: number): number[] =>
-  Array.from({ length: max }, (_, i) => i + 1).filter((number) => !taken.includes(number));
+  numbers(max).filter((number) => !taken.includes(number));
 
 /**
  * Adds a machine to the table, with the lowest free replica and node numbers. Changes nothing if the machine's key is
@@ -37,10 +38,10 @@ export function withMachine(
   if (machines.length >= machinesMax) throw new UserError(`a cluster has at most ${machinesMax} machines. Remove one`);
   const replicas = freeNumbers(
     machines.flatMap((each) => each.replicas),
-    replicaNumberMax,
+    replicasMax,
   ).slice(0, Number(isReplica));
   if (isReplica && replicas.length === 0) {
-    throw new UserError(`a cluster has at most ${replicaNumberMax} replicas. Remove one, or invite without --replica`);
+    throw new UserError(`a cluster has at most ${replicasMax} replicas. Remove one, or invite without --replica`);
   }
   const free = freeNumbers(
     machines.flatMap((each) => each.nodes),

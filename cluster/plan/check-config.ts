@@ -58,7 +58,7 @@ export function checkCanLink({ config, fleet }: Layout): void {
   }
   if (fleet.length > 0) {
     throw new UserError(
-      'a cluster of several machines has at most 50 nodes. Run `kuorum scale --nodes 50`, or choose fewer',
+      `a cluster of several machines has at most ${nodeProcessesMax} nodes. Run \`kuorum scale --nodes ${nodeProcessesMax}\`, or choose fewer`,
     );
   }
   if (config.nodes.runtime.startsWith('unix:')) {

@@ -1,6 +1,5 @@
 /** Pure functions that plan how a machine joins a cluster, both on the inviting machine and on the newcomer. */
 import { rfc3339 } from '../../base/clock.ts';
-import { IpBlock } from '../../base/net/ip-block.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
@@ -129,11 +128,7 @@ export function checkRanges(
   hosts: readonly string[],
 ): void {
   for (const [key, ranges] of Object.entries({ podCidr, serviceCidr, nodeCidr })) {
-    const isInside = (host: string): boolean => {
-      const single = IpBlock.parse(`${host}/${host.includes(':') ? 128 : 32}`);
-      return single !== undefined && blocksOf(ranges).some((block) => block.overlaps(single));
-    };
-    const inside = hosts.find(isInside);
+    const inside = hosts.find((host) => blocksOf(ranges).some((block) => block.offsetOf(host) !== undefined));
     if (inside === undefined) continue;
     throw new UserError(
       `this machine's address ${inside} is in the cluster's network.${key} (${ranges}), so pods could not reach this machine's network. ` +

@@ -3,7 +3,7 @@
  * machine to the others. The functions here have no side effects.
  */
 import { UserError } from '../../base/user-error.ts';
-import { isVoting, ownMachine, type Machine, type Machines } from '../state/config/machine-table.ts';
+import { isVoting, ownMachine, type Machine, type Machines, replicaNamesOf } from '../state/config/machine-table.ts';
 import { pausedText } from '../state/layout/component-names.ts';
 import { answerOf, type RemoteResult } from '../link/asked.ts';
 import { healingObstacle, type MemberView } from '../members/healing-obstacle.ts';
@@ -48,7 +48,7 @@ export interface ObservedMembers {
 }
 
 const refusal = (why: string): UserError => new UserError(`Nothing was changed: ${why}`);
-const replicasOf = ({ replicas }: Machine): string[] => replicas.map((number) => `replica-${number}`);
+
 const memberIn = ({ members }: ObservedMembers, name: string) => members.find((member) => member.name === name);
 const votersIn = ({ members }: ObservedMembers): string[] =>
   members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
@@ -63,7 +63,7 @@ function isDown({ views }: ObservedMembers, name: string): boolean {
 function startAdvice({ table, paused }: ObservedMembers, down: readonly string[]): string {
   const resume = down.filter((name) => paused.includes(name)).map(pausedText);
   const names = down.filter((name) => !paused.includes(name));
-  const machines = table?.machines.filter((machine) => replicasOf(machine).some((name) => names.includes(name)));
+  const machines = table?.machines.filter((machine) => replicaNamesOf(machine).some((name) => names.includes(name)));
   const start = `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
   return [...resume, ...(names.length > 0 ? [start] : [])].join('. ');
 }
@@ -180,7 +180,7 @@ function removeMachine(observed: ObservedMembers, table: Machines, key: string):
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return [{ do: 'remove-nodes' }];
   withoutMachine(table, key);
-  const leaving = orderOfRemoval(observed, replicasOf(gone)).filter((name) => memberIn(observed, name));
+  const leaving = orderOfRemoval(observed, replicaNamesOf(gone)).filter((name) => memberIn(observed, name));
   return [
     ...handOver(observed, leaving),
     ...leaving.map(removeElsewhere),
@@ -190,13 +190,13 @@ function removeMachine(observed: ObservedMembers, table: Machines, key: string):
 }
 
 function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
-  const known = machines.flatMap(replicasOf);
+  const known = machines.flatMap(replicaNamesOf);
   const left = observed.members
     .map(({ name }) => name)
     .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
   // after an interrupted promotion, a machine may vote in the store while the table still lists it as a learner
   const promoted = machines.filter(
-    (each) => each.isLearner && replicasOf(each).some((name) => votersIn(observed).includes(name)),
+    (each) => each.isLearner && replicaNamesOf(each).some((name) => votersIn(observed).includes(name)),
   );
   const record: Step = { do: 'change-machines', machines: promoted, change: { isLearner: false } };
   return [...orderOfRemoval(observed, left).map(removeElsewhere), ...(promoted.length > 0 ? [record] : [])];
@@ -207,13 +207,13 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
  */
 function keepOneReplica(observed: ObservedMembers, own: Machine): Step[] {
   const voters = votersIn(observed);
-  const kept = replicasOf(own).find(
+  const kept = replicaNamesOf(own).find(
     (name) => !observed.roles[name] && voters.includes(name) && !isDown(observed, name),
   );
   if (kept === undefined) return [];
   const leaving = orderOfRemoval(
     observed,
-    replicasOf(own).filter((name) => name !== kept),
+    replicaNamesOf(own).filter((name) => name !== kept),
   );
   return [
     ...handOver(observed, leaving),
@@ -230,7 +230,7 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
   const change = nextVoterChange(table, ({ key }) => observed.answering.includes(key));
   if (change === undefined || change.by !== ownMachine(table)) return [];
   if (change.do === 'keep-one') return keepOneReplica(observed, change.by);
-  const replicas = change.machines.flatMap(replicasOf);
+  const replicas = change.machines.flatMap(replicaNamesOf);
   // a machine that is still joining may not have started its replica yet
   if (!replicas.every((name) => memberIn(observed, name)?.hasStarted === true && !isDown(observed, name))) return [];
   return [

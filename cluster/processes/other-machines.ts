@@ -3,7 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { UserError } from '../../base/user-error.ts';
-import { isMajority, isVoting, linkName, otherMachines, type Machine } from '../state/config/machine-table.ts';
+import {
+  isMajority,
+  isVoting,
+  linkName,
+  otherMachines,
+  type Machine,
+  replicaNamesOf,
+  nodeNamesOf,
+} from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 
@@ -27,11 +35,7 @@ export function answeringMachines(layout: Layout): string[] {
 
 /** Returns the remote machine that hosts the replica or node `component`; undefined if the component is local. */
 export const machineWith = ({ config }: Layout, component: string): Machine | undefined =>
-  otherMachines(config.machines).find(
-    ({ replicas, nodes }) =>
-      replicas.some((number) => component === `replica-${number}`) ||
-      nodes.some((number) => component === `node-${number}`),
-  );
+  otherMachines(config.machines).find((each) => [...replicaNamesOf(each), ...nodeNamesOf(each)].includes(component));
 
 export function requireLocalComponent(layout: Layout, component: string): void {
   const machine = machineWith(layout, component);

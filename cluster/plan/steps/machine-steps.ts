@@ -3,7 +3,7 @@ import type { Node } from '../../../api/types/core-v1.ts';
 import { pollUntil } from '../../../base/time/poll-until.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { nodes } from '../../../client/resources.ts';
-import { type Machine, linkName, ownMachine, refuseRemoved } from '../../state/config/machine-table.ts';
+import { type Machine, linkName, ownMachine, refuseRemoved, nodeNamesOf } from '../../state/config/machine-table.ts';
 import { loadState } from '../../state/layout/state.ts';
 import { askLink } from '../../link/ask-link.ts';
 import { retryWhileLeaseHeld } from '../../members/change-lease.ts';
@@ -82,7 +82,7 @@ export const removeOrphanedNodes: StepKind = {
     const { items } = await client().resource<Node>(nodes).list();
     // read the table after listing the Nodes, so that the Nodes of a machine that has just joined are kept
     const { machines } = await options.changeTable!();
-    const known = machines.flatMap((machine) => machine.nodes.map((number) => `node-${number}`));
+    const known = machines.flatMap(nodeNamesOf);
     const names = items.filter(isManagedByUp).map(({ metadata }) => metadata?.name ?? '');
     await removeNodes(
       client(),

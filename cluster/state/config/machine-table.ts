@@ -85,6 +85,9 @@ export const ownMachine = ({ machines, own }: Machines): Machine | undefined => 
 export const otherMachines = (table: Machines | undefined): Machine[] =>
   table?.machines.filter(({ key }) => key !== table.own) ?? [];
 
+export const replicaNamesOf = ({ replicas }: Machine): string[] => replicas.map((number) => `replica-${number}`);
+export const nodeNamesOf = ({ nodes }: Machine): string[] => nodes.map((number) => `node-${number}`);
+
 export const isVoting = ({ replicas, isLearner }: Machine): boolean => replicas.length > 0 && !isLearner;
 
 /** True if the machines for which `some` returns true have a majority of the voting replicas. */

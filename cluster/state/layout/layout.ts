@@ -120,9 +120,10 @@ export const routerName = 'boundary';
 /** The DNS domain of Services and pods. */
 export const clusterDomain = 'cluster.local';
 
-const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+/** Returns 1, 2, …, `count`. */
+export const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-const replicasMax = 7;
+export const replicasMax = 7;
 
 /**
  * Returns the number of replicas, including those that are still store members during a scale-down. `before` is the
@@ -160,7 +161,7 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
 }
 
 /** Returns the names, ports and folders of all possible replicas, up to the maximum number. */
-export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
+export const everyPlace = ({ config }: Pick<Layout, 'config'>): ReplicaPlace[] =>
   numbers(replicasMax).map((n) => replicaPlace(config, n));
 
 /**
