@@ -39,7 +39,7 @@ export { readCertificate, readPair, readPkiFile, unusableFileOf } from './state/
 export type { Plan } from './plan/plan.ts';
 export { changeMembers, healReplicas, performSteps, planMemberRequest, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';
-export { type Step, stepText } from './plan/steps/steps.ts';
+export { stepText } from './plan/steps/steps.ts';
 export { type UpOptions, folderToStart, onWantedPorts, originAfterScale, wantedFor } from './plan/wanted.ts';
 export { isInFleet } from './processes/fleet.ts';
 export { knownComponent, ownComponents } from './processes/own-components.ts';

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { hostPort } from '../../base/net/host-port.ts';
-import { ifFound } from '../../client/api-errors.ts';
+import { deleteByUid } from '../../client/delete-by-uid.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { pods } from '../../client/resources.ts';
-import { splitKey, type ControllerFactory } from '../../controllers/manager/controller-context.ts';
+import type { ControllerFactory } from '../../controllers/manager/controller-context.ts';
 import { startControllerManager, type ControllerFactories } from '../../controllers/manager/controller-manager.ts';
 import { garbageCollectorController } from '../../controllers/manager/garbage-collector/controller.ts';
 import { namespaceController } from '../../controllers/manager/namespace/controller.ts';
@@ -23,11 +23,7 @@ const deletedPodController: ControllerFactory = (context) =>
     name: 'deleted_pods',
     for: pods,
     only: ({ metadata }) => (metadata?.deletionGracePeriodSeconds ?? 0) > 0,
-    async reconcile({ metadata }, key) {
-      const { namespace, name } = splitKey(key);
-      const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata?.uid } };
-      await ifFound(context.client.resource(pods).delete(name, namespace, options));
-    },
+    reconcile: (pod) => deleteByUid(context.client.resource(pods), pod, { gracePeriodSeconds: 0 }),
   });
 
 /**

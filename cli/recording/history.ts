@@ -1,6 +1,7 @@
 import { dayMs } from '../../base/clock.ts';
 import { isDate } from '../../api/meta/time.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
+import { objectIn } from '../../base/json-object.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { printable } from '../../base/readable-log.ts';
@@ -46,13 +47,10 @@ function timesOf(object: KubeObject & Timed): number[] {
     .filter((time) => !Number.isNaN(time));
 }
 
+/** Returns undefined for a value that is not a Kubernetes object, because other programs may use the store, too. */
 function parsed(value: Uint8Array): KubeObject | undefined {
-  try {
-    const object = JSON.parse(Buffer.from(value).toString()) as KubeObject;
-    return typeof object.kind === 'string' ? object : undefined;
-  } catch {
-    return undefined; // other programs may use the store, too
-  }
+  const object = objectIn(Buffer.from(value).toString()) as KubeObject | undefined;
+  return typeof object?.kind === 'string' ? object : undefined;
 }
 
 /** Yields all changes of objects in order, beginning with the state after the store's last compaction. */

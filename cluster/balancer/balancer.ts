@@ -130,6 +130,5 @@ class TcpBalancer {
 
 export async function startBalancer(options: BalancerOptions): Promise<Balancer> {
   const balancer = new TcpBalancer(options);
-  const port = await balancer.listen();
-  return { port, stop: () => balancer.stop() };
+  return { port: await balancer.listen(), stop: () => balancer.stop() };
 }

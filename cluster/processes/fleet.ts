@@ -1,5 +1,4 @@
-import { mkdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { fleetName, type Layout } from '../state/layout/layout.ts';
@@ -23,7 +22,6 @@ export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
 /** Halts a node, or resumes it if `halt` is undefined. */
 export function setHalt(layout: Pick<Layout, 'runDir'>, node: string, halt: Halt | undefined): void {
   const { [node]: _, ...others } = haltsOf(layout);
-  mkdirSync(dirname(haltsFile(layout)), { recursive: true, mode: 0o700 });
   writeWholeSync(haltsFile(layout), JSON.stringify({ ...others, ...(halt !== undefined && { [node]: halt }) }));
 }
 

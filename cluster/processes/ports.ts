@@ -59,6 +59,9 @@ const ownersText = (taken: readonly TakenPort[]): string => {
   return [...new Set(texts)].join(', ');
 };
 
+export const takenText = (taken: readonly TakenPort[]): string =>
+  `in use by another program: ${taken.map(({ port, purpose }) => `port ${port} (${purpose})`).join(', ')}`;
+
 /** Returns advice for ports that are in use. `hasData` means that the cluster exists, so its ports are fixed. */
 export function portAdvice(layout: Layout, taken: readonly TakenPort[], hasData: boolean): string {
   const owners = ownersText(taken);
@@ -95,7 +98,5 @@ export function refuseOtherCluster(layout: Layout): void {
 /** Throws if another program uses a port that one of our components needs in order to start. */
 export async function checkPortsFree(layout: Layout, hasData: boolean): Promise<void> {
   const taken = await takenPorts(layout);
-  if (taken.length === 0) return;
-  const list = taken.map(({ port, purpose }) => `port ${port} (${purpose})`).join(', ');
-  throw new UserError(`in use by another program: ${list}. ${portAdvice(layout, taken, hasData)}`);
+  if (taken.length > 0) throw new UserError(`${takenText(taken)}. ${portAdvice(layout, taken, hasData)}`);
 }

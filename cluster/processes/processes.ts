@@ -147,7 +147,7 @@ export function checkRunFiles(layout: Layout): Finding[] {
 function openLog(layout: Layout, component: string): number {
   makeFolderSync(layout.logDir, 0o700);
   const path = logFileOf(layout, component);
-  if (existsSync(path) && statSync(path).size > logBytesMax) renameSync(path, `${path}.1`);
+  if (logBytesOf(layout, component) > logBytesMax) renameSync(path, `${path}.1`);
   return openSync(path, 'a', 0o600);
 }
 

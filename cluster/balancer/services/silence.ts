@@ -1,3 +1,4 @@
+import { matcherOfSet } from '../../../api/meta/labels.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -19,11 +20,6 @@ function isSimulated({ addresses, nodeName }: Endpoint, nodes: readonly ClusterN
   const [real, simulated] = halvesOf(node.podCidr);
   return real !== simulated && addresses.some(addressesIn(simulated));
 }
-
-const selectorText = (selector: Readonly<Record<string, string>>): string =>
-  Object.entries(selector)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(',');
 
 /** For an ExternalName Service, returns a message that says why it cannot be reached. Undefined for other Services. */
 export function aliasText({ metadata, spec }: Service): string | undefined {
@@ -52,6 +48,6 @@ export function unavailableReasonOf(
   const missing =
     selector === undefined
       ? 'it has no selector and no endpoints'
-      : `no running pod has the labels ${selectorText(selector)}`;
+      : `no running pod has the labels ${matcherOfSet(selector).toString()}`;
   return { kind: 'waiting', text: `${name} has no pods yet: ${missing}` };
 }

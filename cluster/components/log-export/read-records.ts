@@ -1,3 +1,4 @@
+import { objectIn } from '../../../base/json-object.ts';
 import { structuredLine } from '../../../client/logs/structured-line.ts';
 import { parseLogLine } from '../../../node/kubelet/server/log-line.ts';
 import { timeNsOf, type Attributes, type LogRecord } from './log-record.ts';
@@ -104,12 +105,8 @@ interface AuditEvent {
 /** Reads an audit log. Each record has the whole event as its text. */
 export const auditRecords: RecordReader = (text, isLast) =>
   recordsOf(text, isLast, (line) => {
-    let event: AuditEvent;
-    try {
-      event = JSON.parse(line) as AuditEvent;
-    } catch {
-      return { timeNs: 0n, text: line, attributes: {} };
-    }
+    const event: AuditEvent | undefined = objectIn(line);
+    if (event === undefined) return { timeNs: 0n, text: line, attributes: {} };
     const code = event.responseStatus?.code;
     return {
       timeNs: timeNsOf(event.stageTimestamp ?? ''),

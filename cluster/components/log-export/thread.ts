@@ -17,10 +17,6 @@ import { LogFinder } from './find-logs.ts';
 import { LogExporter, type Progress } from './log-exporter.ts';
 import { PodFacts } from './pod-facts.ts';
 
-function progressIn(path: string): Progress {
-  return (maybeReadJson(path) ?? { logs: {}, events: 0 }) as Progress; // no checkpoint exists at the first start
-}
-
 async function run(dataDir: string, signal: AbortSignal): Promise<void> {
   const layout = loadState(dataDir);
   const settings = exportSettingsOf(layout.config.otlp, process.env);
@@ -33,7 +29,7 @@ async function run(dataDir: string, signal: AbortSignal): Promise<void> {
     userAgent: 'kuorum-log-export',
   });
   const file = join(layout.logDir, 'exported.json');
-  const progress = progressIn(file);
+  const progress = (maybeReadJson(file) ?? { logs: {}, events: 0 }) as Progress; // missing at the first start
   const collector = new Collector(settings, systemClock, systemRandom);
   const events = settings.kinds.includes('events') ? new EventFeed(client, progress.events, systemClock) : undefined;
   const following = events?.run(signal);

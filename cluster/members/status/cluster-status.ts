@@ -307,17 +307,15 @@ export const reportOf = (node: Node | undefined): Pick<NodeStatus, 'ready' | 'ru
 function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
   const known = new Map(view?.nodes.map((node) => [node.metadata?.name, node]));
   const stateOfNode = fleetNodeState(layout);
-  return layout.fleet.map(({ name }) => {
-    return {
-      name,
-      state: stateOfNode(name),
-      stopReason: null,
-      pid: null,
-      residentBytes: 0,
-      ...reportOf(known.get(name)),
-      runtimeNote: null,
-    };
-  });
+  return layout.fleet.map(({ name }) => ({
+    name,
+    state: stateOfNode(name),
+    stopReason: null,
+    pid: null,
+    residentBytes: 0,
+    ...reportOf(known.get(name)),
+    runtimeNote: null,
+  }));
 }
 
 function noteOf(place: NodePlace, node: Node | undefined): string | null {

@@ -6,7 +6,7 @@ import { isReplica, stalledLoops } from './stalled-loops.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
-import { portAdvice, takenPorts } from '../../processes/ports.ts';
+import { portAdvice, takenPorts, takenText } from '../../processes/ports.ts';
 import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
 import { ownComponents } from '../../processes/own-components.ts';
 import { buildOf, everyComponent, runningComponents, stateOf, stopReasonOf } from '../../processes/processes.ts';
@@ -31,8 +31,7 @@ export async function checkPorts(layout: Layout, hasData: boolean): Promise<Find
     const taken = await takenPorts(layout);
     if (taken.length === 0)
       return ok('ports', `${layout.config.port} and the ports of the replicas are free or used by this cluster`);
-    const list = taken.map(({ port, purpose }) => `port ${port} (${purpose})`).join(', ');
-    return fault('ports', `in use by another program: ${list}`, portAdvice(layout, taken, hasData));
+    return fault('ports', takenText(taken), portAdvice(layout, taken, hasData));
   } catch (error) {
     return faultOf('ports', messageOf(error));
   }

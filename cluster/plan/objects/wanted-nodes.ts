@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { sharedVolumesLabel, volumesFolderAnnotation } from '../../../api/volumes/local-volumes.ts';
-import { ifFound, isConflict } from '../../../client/api-errors.ts';
+import { ifFound } from '../../../client/api-errors.ts';
 import { retryOnConflict } from '../../../client/conflicts.ts';
+import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
@@ -63,15 +64,8 @@ export async function removeNodes(client: KubeClient, names: readonly string[]):
   for (const name of names) await ifFound(client.resource(nodes).delete(name));
   for (const name of names) {
     const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${name}` });
-    for (const { metadata: { name: pod = '', namespace, uid } = {} } of items) {
-      const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-      await ifFound(client.resource(pods).delete(pod, namespace, options)).catch(unlessConflict);
-    }
+    for (const pod of items) await deleteByUid(client.resource(pods), pod, { gracePeriodSeconds: 0 });
   }
-}
-
-function unlessConflict(error: unknown): void {
-  if (!isConflict(error)) throw error;
 }
 
 /** Deletes the Node objects of nodes that are no longer configured, and gives the others their labels and taints. */

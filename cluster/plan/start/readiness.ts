@@ -1,5 +1,5 @@
 import { alarmBehind } from '../../../client/store-alarms.ts';
-import { isReady } from '../../../api/meta/conditions.ts';
+import { isReady, conditionOf } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { type Clock, systemClock } from '../../../base/clock.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -59,7 +59,7 @@ async function refuseBlocked(client: KubeClient, node: string, waitedMs: () => n
 async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
     const { spec, status } = await client.resource<Node>(nodes).get(name);
-    const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
+    const ready = conditionOf({ status }, 'Ready');
     if (ready?.status !== 'True') return ready?.message ?? `Ready is ${ready?.status ?? 'not set'}`;
     // the kubelets of older Kuorum versions listen on no port, so they cannot be asked
     if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { processStartOf, processStateOf } from '../../../base/system/process-table.ts';
@@ -11,7 +10,6 @@ const fileOf = ({ runDir }: Layout): string => join(runDir, 'single-process');
 
 /** Records that this process runs the whole cluster. Its components have no run files, so they look stopped. */
 export function noteSingleProcess(layout: Layout): void {
-  makeFolderSync(layout.runDir);
   const run = { pid: process.pid, started: processStartOf(process.pid) ?? '' };
   writeWholeSync(fileOf(layout), JSON.stringify(run), { isDurable: false });
 }

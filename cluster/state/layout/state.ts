@@ -26,24 +26,12 @@ const formatVersion = 1;
  */
 const formatOfMachines = 2;
 
-/** Clusters that older Kuorum versions created lack some keys. */
-type StoredConfig = Omit<ClusterConfig, 'network' | 'nodes' | 'schedulerConfig' | 'apiServer'> & {
-  readonly schedulerConfig?: string;
-  readonly apiServer?: ClusterConfig['apiServer'];
-  readonly network: Omit<ClusterConfig['network'], 'nodeCidr' | 'proxy'> & {
-    readonly nodeCidr?: string;
-    readonly proxy?: string;
-  };
-  readonly nodes: Omit<ClusterConfig['nodes'], 'offline' | 'writablePaths' | 'kubeletConfig'> & {
-    readonly offline?: string;
-    readonly writablePaths?: readonly string[];
-    readonly kubeletConfig?: string;
-  };
-};
+type StoredNetwork = Omit<ClusterConfig['network'], 'nodeCidr'> & { readonly nodeCidr?: string };
 
 interface StateFile {
   readonly formatVersion: number;
-  readonly config: StoredConfig;
+  /** lacks the keys that did not exist when the cluster was created; `findState` fills them in */
+  readonly config: Omit<ClusterConfig, 'network'> & { readonly network: StoredNetwork };
   /** replicas that have ever had a Raft log; absent if an older version created the cluster */
   readonly started?: readonly string[];
   /** true if the replicas' stores come from a backup, so each replica had a store before its first start */
@@ -155,11 +143,7 @@ export function findState(folder: string): Layout | undefined {
   if (state === undefined) return undefined;
   // fill in defaults for keys that did not exist when the cluster was created
   const defaults = parseClusterConfig('', dataDir);
-  const network = {
-    ...defaults.network,
-    nodeCidr: freeNodeCidr(state.config.network),
-    ...state.config.network,
-  };
+  const network = { ...defaults.network, nodeCidr: freeNodeCidr(state.config.network), ...state.config.network };
   const nodes = { ...defaults.nodes, ...state.config.nodes };
   const store = { ...defaults.store, ...state.config.store };
   const apiServer = { ...defaults.apiServer, ...state.config.apiServer };

@@ -1,5 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
+import { notice } from '../../../base/print.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { certainDataDir, loadDescription, type Description } from '../config/cluster-config.ts';
@@ -45,7 +46,7 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
 let lastWarning = '';
 
 function warn(text: string): void {
-  if (text !== lastWarning) process.stderr.write(`kuorum: ${text}\n`);
+  if (text !== lastWarning) notice(text);
   lastWarning = text;
 }
 

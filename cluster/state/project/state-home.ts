@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { nearestExisting } from '../../../base/files/nearest-existing.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { homePath } from '../config/home-path.ts';
@@ -25,8 +26,7 @@ export function clustersFolder(): string {
 
 /** False if there is no home folder, or it belongs to another user, as after `sudo -E`. */
 export function hasStateHome(): boolean {
-  let folder = clustersFolder();
-  while (!existsSync(folder)) folder = dirname(folder);
+  const folder = nearestExisting(clustersFolder());
   try {
     accessSync(folder, constants.W_OK);
     return (
