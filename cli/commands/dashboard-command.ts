@@ -2,6 +2,7 @@ import { Option, type Command } from 'commander';
 import { withCluster, withKubeAccess } from '../choice/data-dir.ts';
 import type { DashboardFlags } from './dashboard.ts';
 import { examples, wholeNumber } from './describe-command.ts';
+import { exitWithCouldNotRun } from './fault-flags.ts';
 import type { WhyFlags } from './why.ts';
 
 function registerWhy(program: Command): void {
@@ -12,7 +13,7 @@ function registerWhy(program: Command): void {
     .option('-o, --output <format>', 'json (default: text)')
     .action(async (args: string[], flags: WhyFlags) => (await import('./why.ts')).why(args, flags));
   // usage errors exit with 2, because 1 means that problems were found
-  command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
+  command.exitOverride(exitWithCouldNotRun);
   examples(command, 'kuorum why\nkuorum why deployment/web -n shop\nkuorum why --context staging -o json');
 }
 

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { endSignals } from '../../base/system/end-signals.ts';
+import { untilAborted, linkedAbort } from '../../base/abort.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
@@ -51,13 +52,6 @@ export function dashboardOpener({ kubeconfig, dataDir }: Layout): () => Promise<
   };
 }
 
-const untilEnded = (): { ended: Promise<void>; end: () => void } => {
-  let end = (): void => {};
-  const ended = new Promise<void>((resolve) => (end = resolve));
-  for (const signal of endSignals) process.on(signal, end);
-  return { ended, end };
-};
-
 /** Serves the dashboard until Ctrl-C. */
 export async function dashboard(flags: DashboardFlags): Promise<void> {
   const isNamed = flags.dataDir !== undefined || flags.file !== undefined;
@@ -71,7 +65,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)
     throw new UserError('--teach needs a cluster that `kuorum up` runs on this machine');
-  const { ended, end } = untilEnded();
+  const { controller: end } = linkedAbort([abortOnEndSignals()]);
   const { port = 0, readOnly: isReadOnly = false, open = true } = flags;
   const settings = { config, cluster: context, namespace, port, isReadOnly, pageFolder, replicas };
   const running = await startDashboard(settings).catch((error: NodeJS.ErrnoException) => {
@@ -84,11 +78,11 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   print(`${pc.bold(context)}  ${config.servers[0] ?? ''}${isReadOnly ? '  (read-only)' : ''}`);
   await show(running, open);
   const hasKeys = listenToKeys((key) => {
-    if (key === 'q') end();
+    if (key === 'q') end.abort();
     else if (key === 'o') void show(running, open);
   });
   if (hasKeys) print(pc.dim('The link works once. Press o for a new link, q to quit'));
-  await ended;
+  await untilAborted(end.signal);
   await running.close();
   process.exit(0);
 }

@@ -1,8 +1,8 @@
-/** Flags of `kuorum chaos` and `kuorum shake`. */
+/** Flags and exit codes of the commands that look for problems: `kuorum chaos`, `shake` and `why`. */
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 
-/** The exit code if the test could not run. Exit code 1 means that it ran and found problems. */
+/** The exit code if the command could not run. Exit code 1 means that it ran and found problems. */
 export const couldNotRun = 2;
 
 export const refuse = (text: string): never => {

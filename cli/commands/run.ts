@@ -51,12 +51,12 @@ async function keepFailure(
   record?: string,
 ): Promise<void> {
   const file = record === undefined ? defaultFile() : resolve(record);
-  const what = `kuorum: ${command[0]} ended with exit code ${exitCode}.`;
+  const what = `${command[0]} ended with exit code ${exitCode}.`;
   try {
     await recordCluster(loadState(dataDir), file, { command: command.join(' '), exitCode });
-    process.stderr.write(`${what} To look into the cluster: ${commandName()} replay ${shellQuote(file)}\n`);
+    notice(`${what} To look into the cluster: ${commandName()} replay ${shellQuote(file)}`);
   } catch (error) {
-    process.stderr.write(`${what} The cluster could not be recorded: ${readableErrorText(error)}\n`);
+    notice(`${what} The cluster could not be recorded: ${readableErrorText(error)}`);
   }
 }
 

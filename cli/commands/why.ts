@@ -30,14 +30,13 @@ import { colors } from '../colors.ts';
 import { replicasOf } from '../dashboard/cluster-replicas.ts';
 import { wantsJson } from '../wants-json.ts';
 import { balancerOutage } from './balancer-outage.ts';
+import { couldNotRun } from './fault-flags.ts';
 
 export interface WhyFlags extends KubeAccess {
   readonly namespace?: string;
   readonly output?: string;
 }
 
-/** The exit code if the command itself fails. Exit code 1 means that it found problems. */
-const failureCode = 2;
 const paints = { broken: colors.red, warning: colors.yellow, note: colors.dim } as const;
 
 const mainKinds = new Set([
@@ -197,6 +196,6 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
 /** Prints what is wrong in a cluster, or with one object. `args` are `deployment/web`, `deployment web`, or none. */
 export async function why(args: readonly string[], flags: WhyFlags): Promise<void> {
   process.exitCode = await report(args.length === 0 ? undefined : args.join('/'), flags).catch((error: unknown) => {
-    throw new UserError(messageOf(error), failureCode, { cause: error });
+    throw new UserError(messageOf(error), couldNotRun, { cause: error });
   });
 }

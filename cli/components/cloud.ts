@@ -10,7 +10,7 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
-import { clientOf } from './controllers.ts';
+import { clientOf } from './client-of.ts';
 import { electionFrom } from './election.ts';
 import { foreignCloudFlags } from './foreign-cloud-flags.ts';
 import { noteIgnored } from './note-ignored.ts';

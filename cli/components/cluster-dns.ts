@@ -15,7 +15,7 @@ import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../node/dns/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
-import { clientOf } from './controllers.ts';
+import { clientOf } from './client-of.ts';
 import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
 
 function addressFrom(flag: string, text: string, port?: number): Target {

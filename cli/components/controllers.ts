@@ -1,32 +1,17 @@
 import { setFlagsFromString } from 'node:v8';
-import { createKubeClient } from '../../client/kube-client.ts';
-import { KubeconfigError, loadKubeconfig } from '../../client/kubeconfig.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { autoscalingFrom } from './autoscaling.ts';
+import { clientOf } from './client-of.ts';
 import { rangeSource } from './node-ranges.ts';
 import { electionFrom } from './election.ts';
 import { schedulerSettings } from './scheduler-settings.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
-
-/** Returns the client for `--kubeconfig`. */
-export const clientFrom = (values: FlagValues, userAgent: string): KubeClient =>
-  clientOf(values.text('kubeconfig'), userAgent);
-
-/** Throws a UserError if the file is unusable. */
-export function clientOf(kubeconfig: string, userAgent: string): KubeClient {
-  try {
-    return createKubeClient({ ...loadKubeconfig(kubeconfig), userAgent });
-  } catch (error) {
-    if (error instanceof KubeconfigError) throw new UserError(error.message);
-    throw error;
-  }
-}
 
 function pemOf(values: FlagValues, flag: string): string | undefined {
   const path = values.optional(flag);
@@ -56,7 +41,7 @@ export async function runControllerManager(values: FlagValues): Promise<void> {
     throw new UserError(
       '--cidr-allocator-type=CloudAllocator needs a cloud provider: use it with kuorum cloud-controller-manager',
     );
-  const client = clientFrom(values, 'kuorum-controller-manager');
+  const client = clientOf(values.text('kubeconfig'), 'kuorum-controller-manager');
   const manager = startControllerManager({
     client,
     ...electionFrom(values),

@@ -6,30 +6,20 @@ import type { Log } from '../../base/log.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import { KubeconfigError, loadKubeconfig } from '../../client/kubeconfig.ts';
 import type { ClientConfig, KubeClient } from '../../client/types.ts';
 import { CertificateStore, lifetimeOf } from '../../node/kubelet/certificates/certificate-store.ts';
 import type { CertificatePair } from '../../node/kubelet/certificates/request-certificate.ts';
 import { RotatingCertificate } from '../../node/kubelet/certificates/rotating-certificate.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
-import { UserError } from '../../base/user-error.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import type { Part } from '../../cluster/process.ts';
-
-const userAgent = 'kuorum-kubelet';
+import { configOf } from './client-of.ts';
 
 export const certificateFolder = (values: FlagValues): string =>
   values.optional('cert-dir') ?? join(values.text('root-dir'), 'pki');
 
-function configFrom(path: string): ClientConfig {
-  try {
-    return { ...loadKubeconfig(path), userAgent };
-  } catch (error) {
-    if (error instanceof KubeconfigError) throw new UserError(error.message);
-    throw error;
-  }
-}
+const configFrom = (path: string): ClientConfig => configOf(path, 'kuorum-kubelet');
 
 /** Returns a kubeconfig with the cluster of the bootstrap kubeconfig. `pem` is the path of the key pair file. */
 const kubeconfigText = ({ servers, ca, insecureSkipTlsVerify, tlsServerName }: ClientConfig, pem: string): string =>

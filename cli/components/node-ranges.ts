@@ -1,8 +1,8 @@
-import { cidrFamily, parseCidr } from '../../api/meta/ip.ts';
+import { cidrFamily } from '../../api/meta/ip.ts';
 import { UserError, throwUserError } from '../../base/user-error.ts';
 import type { NodeRanges } from '../../controllers/manager/controller-context.ts';
 import { checkDivision } from '../../controllers/manager/node-ipam/range-pool.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { type FlagValues, checkRanges } from '../flags/flags.ts';
 
 const maskSizes = { IPv4: 24, IPv6: 64 } as const;
 
@@ -10,10 +10,8 @@ const maskSizes = { IPv4: 24, IPv6: 64 } as const;
 export type RangeSource = { readonly ranges: NodeRanges } | 'provider' | 'nobody';
 
 function clusterRanges(values: FlagValues): readonly string[] {
-  const ranges = values.list('cluster-cidr');
+  const ranges = checkRanges('--cluster-cidr', values.list('cluster-cidr'));
   if (ranges.length === 0) throw new UserError('--allocate-node-cidrs needs --cluster-cidr, the range of all pods');
-  const wrong = ranges.find((range) => parseCidr(range) === undefined);
-  if (wrong !== undefined) throw new UserError(`--cluster-cidr: "${wrong}" is not an IP range such as 10.244.0.0/16`);
   if (ranges.length > 2 || new Set(ranges.map(cidrFamily)).size < ranges.length)
     throw new UserError('--cluster-cidr takes one range, or one of IPv4 and one of IPv6');
   return ranges;

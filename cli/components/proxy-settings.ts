@@ -3,13 +3,12 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readYamlFile } from '../../api/codec/yaml.ts';
-import { parseCidr } from '../../api/meta/ip.ts';
 import { isObject } from '../../base/json-object.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ProxyMode } from '../../node/proxy/choose-backend.ts';
-import type { FlagValues } from '../flags/flags.ts';
+import { type FlagValues, checkRanges } from '../flags/flags.ts';
 
 const healthPort = 10_256;
 const metricsPort = 10_249;
@@ -68,12 +67,6 @@ const isEmpty = (value: unknown): boolean =>
     : Array.isArray(value)
       ? value.length === 0
       : [null, undefined, '', 0, false, '0s'].includes(value as string);
-
-function checkRanges(name: string, ranges: readonly string[]): readonly string[] {
-  const wrong = ranges.find((range) => parseCidr(range) === undefined);
-  if (wrong !== undefined) throw new UserError(`${name}: "${wrong}" is not an IP range such as 10.244.0.0/16`);
-  return ranges;
-}
 
 function modeOf(name: string, mode: string): ProxyMode | undefined {
   if (mode === '') return undefined;

@@ -1,7 +1,7 @@
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { serveHealth } from '../../node/proxy/health-servers.ts';
-import { clientOf } from './controllers.ts';
+import { clientOf } from './client-of.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import { foreignProxyFlags } from './foreign-proxy-flags.ts';
 import { noteIgnored } from './note-ignored.ts';

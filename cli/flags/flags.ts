@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import { parseCidr } from '../../base/net/ip-address.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { KeyPair } from '../../base/crypto/key-pair.ts';
@@ -86,6 +87,13 @@ export function readDuration(flag: string, text: string): number {
   const ms = goDurationMs(text);
   if (ms === undefined) throw invalidArgument(flag, text, 'a duration such as 10s, 500ms or 1m30s is expected');
   return ms;
+}
+
+/** Returns `ranges`. Throws a UserError that begins with `name` if one of them is not a CIDR. */
+export function checkRanges(name: string, ranges: readonly string[]): readonly string[] {
+  const wrong = ranges.find((range) => parseCidr(range) === undefined);
+  if (wrong !== undefined) throw new UserError(`${name}: "${wrong}" is not an IP range such as 10.244.0.0/16`);
+  return ranges;
 }
 
 function readNumber(flag: string, text: string): number {

@@ -39,13 +39,11 @@ function queryOf(query: URLSearchParams, recordedAt: string): LogQuery {
     sinceSeconds === undefined
       ? query.get('sinceTime')
       : new Date(Date.parse(recordedAt) - sinceSeconds * 1000).toISOString();
-  const tailLines = numberIn(query, 'tailLines');
-  const limitBytes = numberIn(query, 'limitBytes');
   return {
     timestamps: query.get('timestamps') === 'true',
-    ...(since !== null && { sinceTime: since }),
-    ...(tailLines !== undefined && { tailLines }),
-    ...(limitBytes !== undefined && { limitBytes }),
+    sinceTime: since ?? undefined,
+    tailLines: numberIn(query, 'tailLines'),
+    limitBytes: numberIn(query, 'limitBytes'),
   };
 }
 

@@ -42,7 +42,6 @@ export interface StoreCut {
 
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 
-const keyText = ({ key }: KeyValue): string => latin1Of(key);
 const revisionOf = (key: Uint8Array): string => Buffer.from(key).toString('hex');
 
 interface Kept {
@@ -59,7 +58,7 @@ function planOf(backup: BackupFile, { revisionMax = Infinity, historyBytesMax = 
   const last = new Map<string, string>();
   for (const { main, sub, tombstone, kv } of backup.records()) {
     if (main > compacted) break;
-    const key = keyText(kv);
+    const key = latin1Of(kv.key);
     if (tombstone) last.delete(key);
     else last.set(key, revisionOf(encodeRevision({ main, sub, tombstone })));
   }
