@@ -1,20 +1,13 @@
 import { loggingFlags } from '../components/component-flags.ts';
+import { file, list, toggle } from '../flags/flag-table.ts';
 import type { Flag } from '../flags/flags.ts';
 
 /** https://kubernetes.io/docs/reference/command-line-tools-reference/kube-proxy/ */
 export const proxyFlags: readonly Flag[] = [
-  {
-    name: 'config',
-    type: 'text',
-    text: 'KubeProxyConfiguration file, which overrides the flags below except --hostname-override',
-  },
-  { name: 'kubeconfig', type: 'text', text: 'file with the address and credentials of the API server' },
+  file('config', 'KubeProxyConfiguration file, which overrides the flags below except --hostname-override'),
+  file('kubeconfig', 'file with the address and credentials of the API server'),
   { name: 'hostname-override', type: 'text', text: "the node's name (default the host name)" },
-  {
-    name: 'cluster-cidr',
-    type: 'list',
-    text: 'IP ranges of pods; traffic to Services from other addresses is masqueraded',
-  },
+  list('cluster-cidr', 'IP ranges of pods; traffic to Services from other addresses is masqueraded'),
   {
     name: 'nodeport-addresses',
     accumulates: true,
@@ -22,12 +15,10 @@ export const proxyFlags: readonly Flag[] = [
     text: 'open NodePorts only on node addresses in these IP ranges (default all but loopback)',
   },
   { name: 'proxy-mode', type: 'text', text: 'nftables or iptables (default nftables, if it is installed)' },
-  {
-    name: 'masquerade-all',
-    type: 'boolean',
-    fallback: 'false',
-    text: 'masquerade all traffic to Services, even from pods, so that responses return through this node',
-  },
+  toggle(
+    'masquerade-all',
+    'masquerade all traffic to Services, even from pods, so that responses return through this node',
+  ),
   {
     name: 'healthz-bind-address',
     type: 'text',
@@ -40,7 +31,7 @@ export const proxyFlags: readonly Flag[] = [
     fallback: '127.0.0.1:10249',
     text: 'IP address and port of /metrics, /healthz and /proxyMode; "" for none',
   },
-  { name: 'init-only', type: 'boolean', fallback: 'false', text: 'exit at once; this proxy has no init steps' },
-  { name: 'cleanup', type: 'boolean', fallback: 'false', text: 'remove all rules of the proxy and exit' },
+  toggle('init-only', 'exit at once; this proxy has no init steps'),
+  toggle('cleanup', 'remove all rules of the proxy and exit'),
   ...loggingFlags,
 ];

@@ -1,5 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
 import type { AutoscalerSettings } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
+import { time } from '../flags/flag-table.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
 const prefix = 'horizontal-pod-autoscaler';
@@ -7,31 +8,28 @@ const concurrency = `concurrent-${prefix}-syncs`;
 
 /** Flags of `horizontal-pod-autoscaler-controller`. */
 export const autoscalingFlags: readonly Flag[] = [
-  { name: `${prefix}-sync-period`, type: 'duration', fallback: '15s', text: 'time between syncs of each autoscaler' },
-  {
-    name: `${prefix}-downscale-stabilization`,
-    type: 'duration',
-    fallback: '5m0s',
-    text: 'do not scale below the highest replica count that was recommended within this window',
-  },
+  time(`${prefix}-sync-period`, '15s', 'time between syncs of each autoscaler'),
+  time(
+    `${prefix}-downscale-stabilization`,
+    '5m0s',
+    'do not scale below the highest replica count that was recommended within this window',
+  ),
   {
     name: `${prefix}-tolerance`,
     type: 'float',
     fallback: '0.1',
     text: 'do not scale while the ratio of usage to target is this close to 1',
   },
-  {
-    name: `${prefix}-cpu-initialization-period`,
-    type: 'duration',
-    fallback: '5m0s',
-    text: 'for this long after a pod starts, ignore its CPU usage while it is not ready',
-  },
-  {
-    name: `${prefix}-initial-readiness-delay`,
-    type: 'duration',
-    fallback: '30s',
-    text: 'a pod that became unready within this time after its start counts as never ready',
-  },
+  time(
+    `${prefix}-cpu-initialization-period`,
+    '5m0s',
+    'for this long after a pod starts, ignore its CPU usage while it is not ready',
+  ),
+  time(
+    `${prefix}-initial-readiness-delay`,
+    '30s',
+    'a pod that became unready within this time after its start counts as never ready',
+  ),
   { name: concurrency, type: 'number', fallback: '5', text: 'number of autoscalers to handle at a time' },
 ];
 

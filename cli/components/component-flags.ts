@@ -1,4 +1,5 @@
 import { autoscalingFlags } from '../components/autoscaling.ts';
+import { file, list, time, toggle } from '../flags/flag-table.ts';
 import type { Flag } from '../flags/flags.ts';
 
 const kubeconfigFlag: Flag = {
@@ -15,30 +16,10 @@ export const loggingFlags: readonly Flag[] = [
 ];
 
 const electionFlags: readonly Flag[] = [
-  {
-    name: 'leader-elect',
-    type: 'boolean',
-    fallback: 'true',
-    text: 'work only while this process holds the leader Lease',
-  },
-  {
-    name: 'leader-elect-lease-duration',
-    type: 'duration',
-    fallback: '15s',
-    text: 'how long other candidates wait before they take over an unrenewed Lease',
-  },
-  {
-    name: 'leader-elect-renew-deadline',
-    type: 'duration',
-    fallback: '10s',
-    text: 'how long the leader tries to renew the Lease before it stops leading',
-  },
-  {
-    name: 'leader-elect-retry-period',
-    type: 'duration',
-    fallback: '2s',
-    text: 'time between attempts to get or renew the Lease',
-  },
+  toggle('leader-elect', 'work only while this process holds the leader Lease', true),
+  time('leader-elect-lease-duration', '15s', 'how long other candidates wait before they take over an unrenewed Lease'),
+  time('leader-elect-renew-deadline', '10s', 'how long the leader tries to renew the Lease before it stops leading'),
+  time('leader-elect-retry-period', '2s', 'time between attempts to get or renew the Lease'),
   ...loggingFlags,
 ];
 
@@ -52,19 +33,14 @@ const controllersFlag: Flag = {
 
 /** Flags of `node-ipam-controller`. */
 const nodeRangeFlags: readonly Flag[] = [
-  {
-    name: 'allocate-node-cidrs',
-    type: 'boolean',
-    fallback: 'false',
-    text: 'give each new node a part of --cluster-cidr for its pods',
-  },
+  toggle('allocate-node-cidrs', 'give each new node a part of --cluster-cidr for its pods'),
   {
     name: 'cidr-allocator-type',
     type: 'text',
     fallback: 'RangeAllocator',
     text: 'RangeAllocator divides --cluster-cidr; CloudAllocator uses the ranges that the cloud provider assigns',
   },
-  { name: 'service-cluster-ip-range', type: 'list', text: 'IP ranges of Services, which are never assigned to nodes' },
+  list('service-cluster-ip-range', 'IP ranges of Services, which are never assigned to nodes'),
   { name: 'node-cidr-mask-size', type: 'number', text: "prefix length of a node's range (default 24, or 64 for IPv6)" },
   { name: 'node-cidr-mask-size-ipv4', type: 'number', text: 'IPv4 prefix length for nodes in a dual-stack cluster' },
   { name: 'node-cidr-mask-size-ipv6', type: 'number', text: 'IPv6 prefix length for nodes in a dual-stack cluster' },
@@ -74,44 +50,25 @@ const nodeRangeFlags: readonly Flag[] = [
 export const controllerManagerFlags: readonly Flag[] = [
   kubeconfigFlag,
   controllersFlag,
-  {
-    name: 'root-ca-file',
-    type: 'text',
-    text: "CA certificate that pods use to verify the API server (default the kubeconfig's)",
-  },
-  {
-    name: 'service-account-private-key-file',
-    type: 'text',
-    text: 'private key that signs service account tokens in Secrets',
-  },
-  { name: 'cluster-signing-cert-file', type: 'text', text: 'CA certificate that signs CertificateSigningRequests' },
-  { name: 'cluster-signing-key-file', type: 'text', text: 'private key of that CA' },
-  {
-    name: 'cluster-signing-duration',
-    type: 'duration',
-    fallback: '8760h0m0s',
-    text: 'maximum lifetime of signed certificates',
-  },
-  {
-    name: 'node-monitor-grace-period',
-    type: 'duration',
-    fallback: '40s',
-    text: 'how long a node may miss heartbeats before it is marked as not ready',
-  },
-  { name: 'node-monitor-period', type: 'duration', fallback: '5s', text: 'time between checks of the nodes' },
-  {
-    name: 'legacy-service-account-token-clean-up-period',
-    type: 'duration',
-    fallback: '8760h0m0s',
-    text: 'how long an automatically created service account token may stay unused before it is invalidated, and then deleted',
-  },
+  file('root-ca-file', "CA certificate that pods use to verify the API server (default the kubeconfig's)"),
+  file('service-account-private-key-file', 'private key that signs service account tokens in Secrets'),
+  file('cluster-signing-cert-file', 'CA certificate that signs CertificateSigningRequests'),
+  file('cluster-signing-key-file', 'private key of that CA'),
+  time('cluster-signing-duration', '8760h0m0s', 'maximum lifetime of signed certificates'),
+  time('node-monitor-grace-period', '40s', 'how long a node may miss heartbeats before it is marked as not ready'),
+  time('node-monitor-period', '5s', 'time between checks of the nodes'),
+  time(
+    'legacy-service-account-token-clean-up-period',
+    '8760h0m0s',
+    'how long an automatically created service account token may stay unused before it is invalidated, and then deleted',
+  ),
   {
     name: 'terminated-pod-gc-threshold',
     type: 'number',
     fallback: '12500',
     text: 'number of finished pods to keep',
   },
-  { name: 'cluster-cidr', type: 'list', text: 'IP range of pods, or one IPv4 and one IPv6 range' },
+  list('cluster-cidr', 'IP range of pods, or one IPv4 and one IPv6 range'),
   ...nodeRangeFlags,
   ...autoscalingFlags,
   ...electionFlags,
@@ -121,30 +78,15 @@ export const controllerManagerFlags: readonly Flag[] = [
 export const cloudControllerManagerFlags: readonly Flag[] = [
   { ...kubeconfigFlag, required: false },
   { name: 'cloud-provider', type: 'text', required: true, text: 'module of the provider, such as ./my-provider.ts' },
-  {
-    name: 'check-provider',
-    type: 'boolean',
-    fallback: 'false',
-    text: 'run the conformance checks against the provider and exit; needs no cluster',
-  },
+  toggle('check-provider', 'run the conformance checks against the provider and exit; needs no cluster'),
   controllersFlag,
   { name: 'cluster-name', type: 'text', fallback: 'kubernetes', text: 'name of the cluster, which providers can use' },
-  { name: 'cluster-cidr', type: 'list', text: 'IP ranges of pods; routes are made only if this is set' },
+  list('cluster-cidr', 'IP ranges of pods; routes are made only if this is set'),
   ...nodeRangeFlags,
-  { name: 'configure-cloud-routes', type: 'boolean', fallback: 'true', text: 'make a route to the pods of each node' },
-  {
-    name: 'node-status-update-frequency',
-    type: 'duration',
-    fallback: '5m0s',
-    text: 'how often to ask the provider for the addresses of nodes',
-  },
-  {
-    name: 'node-monitor-period',
-    type: 'duration',
-    fallback: '5s',
-    text: 'how often to ask the provider about the machine of a node that is not ready',
-  },
-  { name: 'route-reconciliation-period', type: 'duration', fallback: '10s', text: 'time between checks of routes' },
+  toggle('configure-cloud-routes', 'make a route to the pods of each node', true),
+  time('node-status-update-frequency', '5m0s', 'how often to ask the provider for the addresses of nodes'),
+  time('node-monitor-period', '5s', 'how often to ask the provider about the machine of a node that is not ready'),
+  time('route-reconciliation-period', '10s', 'time between checks of routes'),
   {
     name: 'leader-elect-resource-name',
     type: 'text',
@@ -157,11 +99,7 @@ export const cloudControllerManagerFlags: readonly Flag[] = [
 /** https://kubernetes.io/docs/reference/command-line-tools-reference/kube-scheduler/ */
 export const schedulerFlags: readonly Flag[] = [
   { ...kubeconfigFlag, required: false },
-  {
-    name: 'config',
-    type: 'text',
-    text: 'KubeSchedulerConfiguration file; flags on the command line take precedence',
-  },
+  file('config', 'KubeSchedulerConfiguration file; flags on the command line take precedence'),
   {
     name: 'scheduler-name',
     type: 'text',
@@ -174,13 +112,12 @@ export const schedulerFlags: readonly Flag[] = [
 /** https://kubernetes.io/docs/reference/command-line-tools-reference/kubelet/ */
 export const kubeletFlags: readonly Flag[] = [
   kubeconfigFlag,
-  { name: 'config', type: 'text', text: 'KubeletConfiguration file; flags on the command line take precedence' },
-  {
-    name: 'bootstrap-kubeconfig',
-    type: 'text',
-    text: 'kubeconfig for requesting a client certificate; used if the --kubeconfig file is missing or its certificate has expired',
-  },
-  { name: 'cert-dir', type: 'text', text: 'directory for requested certificates (default pki in --root-dir)' },
+  file('config', 'KubeletConfiguration file; flags on the command line take precedence'),
+  file(
+    'bootstrap-kubeconfig',
+    'kubeconfig for requesting a client certificate; used if the --kubeconfig file is missing or its certificate has expired',
+  ),
+  file('cert-dir', 'directory for requested certificates (default pki in --root-dir)'),
   {
     name: 'rotate-certificates',
     type: 'boolean',
@@ -191,7 +128,7 @@ export const kubeletFlags: readonly Flag[] = [
     type: 'boolean',
     text: "request the kubelet's serving certificate from the cluster, and renew it; somebody has to approve the requests",
   },
-  { name: 'pod-manifest-path', type: 'text', text: 'directory of static pod manifests, or a single manifest' },
+  file('pod-manifest-path', 'directory of static pod manifests, or a single manifest'),
   { name: 'hostname-override', type: 'text', text: "name of the node (default the host's name)" },
   {
     name: 'node-ip',
@@ -206,13 +143,9 @@ export const kubeletFlags: readonly Flag[] = [
     fallback: '10250',
     text: 'port of that server, which serves logs, exec and port-forward; 0 picks a free port',
   },
-  { name: 'tls-cert-file', type: 'text', text: "the server's certificate (default a self-signed one)" },
-  { name: 'tls-private-key-file', type: 'text', text: 'private key of that certificate' },
-  {
-    name: 'client-ca-file',
-    type: 'text',
-    text: 'CA for client certificates; without it the server refuses all clients',
-  },
+  file('tls-cert-file', "the server's certificate (default a self-signed one)"),
+  file('tls-private-key-file', 'private key of that certificate'),
+  file('client-ca-file', 'CA for client certificates; without it the server refuses all clients'),
   {
     name: 'node-labels',
     accumulates: true,
@@ -249,12 +182,7 @@ export const kubeletFlags: readonly Flag[] = [
     type: 'text',
     text: 'IP range for the pods of this node (default the range that the API server assigns)',
   },
-  {
-    name: 'node-status-update-frequency',
-    type: 'duration',
-    fallback: '10s',
-    text: "time between checks of the node's status",
-  },
+  time('node-status-update-frequency', '10s', "time between checks of the node's status"),
   ...loggingFlags,
 ];
 

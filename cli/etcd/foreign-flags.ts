@@ -1,4 +1,4 @@
-import type { ForeignFlag } from '../flags/foreign-flag.ts';
+import { type ForeignFlag, withoutEffect } from '../flags/foreign-flag.ts';
 
 const noBbolt = 'the store is not a bbolt file';
 const accepted: readonly ForeignFlag[] = [
@@ -8,47 +8,32 @@ const accepted: readonly ForeignFlag[] = [
   { name: 'backend-batch-interval', type: 'duration', why: noBbolt },
   { name: 'backend-batch-limit', type: 'number', why: noBbolt },
   { name: 'backend-bbolt-freelist-type', type: 'text', why: noBbolt },
-  {
-    name: 'bootstrap-defrag-threshold-megabytes',
-    type: 'number',
-    why: 'the store reuses space without defragmentation',
-  },
-  {
-    name: 'compaction-batch-limit',
-    type: 'number',
-    why: 'compactions delete old revisions in small steps automatically',
-  },
-  {
-    name: 'compaction-sleep-interval',
-    type: 'duration',
-    why: 'compactions delete old revisions in small steps automatically',
-  },
+  ...withoutEffect('the store reuses space without defragmentation', 'number', 'bootstrap-defrag-threshold-megabytes'),
+  ...withoutEffect('compactions delete old revisions in small steps automatically', 'number', 'compaction-batch-limit'),
+  ...withoutEffect(
+    'compactions delete old revisions in small steps automatically',
+    'duration',
+    'compaction-sleep-interval',
+  ),
   { name: 'downgrade-check-time', type: 'duration', why: 'downgrades are not supported' },
   { name: 'socket-reuse-address', type: 'boolean', why: 'ports in TIME_WAIT are always reused' },
   { name: 'grpc-keepalive-min-time', type: 'duration', why: 'clients may ping up to 1,000 times a second' },
   { name: 'raft-read-timeout', type: 'duration', why: 'connections between members detect failures with keep-alives' },
   { name: 'raft-write-timeout', type: 'duration', why: 'connections between members detect failures with keep-alives' },
-  {
-    name: 'peer-skip-client-san-verification',
-    type: 'boolean',
-    why: "members never verify the addresses in peers' certificates",
-  },
-  {
-    name: 'log-rotation-config-json',
-    type: 'text',
-    why: 'members do not rotate their logs; use logrotate or journald',
-  },
-  { name: 'client-cert-file', type: 'text', why: 'a member never connects to its own client port' },
-  { name: 'client-key-file', type: 'text', why: 'a member never connects to its own client port' },
+  ...withoutEffect(
+    "members never verify the addresses in peers' certificates",
+    'boolean',
+    'peer-skip-client-san-verification',
+  ),
+  ...withoutEffect('members do not rotate their logs; use logrotate or journald', 'text', 'log-rotation-config-json'),
+  ...withoutEffect('a member never connects to its own client port', 'text', 'client-cert-file', 'client-key-file'),
   { name: 'distributed-tracing-address', type: 'text', why: 'there is no tracing' },
   { name: 'distributed-tracing-service-name', type: 'text', why: 'there is no tracing' },
   { name: 'distributed-tracing-instance-id', type: 'text', why: 'there is no tracing' },
   { name: 'distributed-tracing-sampling-rate', type: 'number', why: 'there is no tracing' },
   { name: 'v2-deprecation', type: 'text', why: 'there is no v2 store' },
-  ...['proxy-failure-wait', 'proxy-refresh-interval', 'proxy-dial-timeout', 'proxy-write-timeout'].map(
-    (name): ForeignFlag => ({ name, type: 'number', why: 'there is no v2 proxy' }),
-  ),
-  { name: 'proxy-read-timeout', type: 'number', why: 'there is no v2 proxy' },
+  ...withoutEffect('there is no v2 proxy', 'number', 'proxy-failure-wait', 'proxy-refresh-interval'),
+  ...withoutEffect('there is no v2 proxy', 'number', 'proxy-dial-timeout', 'proxy-write-timeout', 'proxy-read-timeout'),
 ];
 
 const off = ['false'];
