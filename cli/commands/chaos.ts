@@ -96,7 +96,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   const guard = killDescendantsOnExit(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
-  // `guard` kills processes with this variable at exit, so keep it from components restarted in the user's cluster
+  // at exit, `guard` kills processes that have this variable, so the user's restarted components must not inherit it
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);

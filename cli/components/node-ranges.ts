@@ -6,7 +6,7 @@ import { type FlagValues, checkRanges } from '../flags/flags.ts';
 
 const maskSizes = { IPv4: 24, IPv6: 64 } as const;
 
-/** Who assigns pod CIDRs to nodes: this process from `ranges`, the cloud provider, or (`nobody`) another program. */
+/** The source of nodes' pod CIDRs: this process divides `ranges`, or the cloud provider assigns them, or neither. */
 export type RangeSource = { readonly ranges: NodeRanges } | 'provider' | 'nobody';
 
 function clusterRanges(values: FlagValues): readonly string[] {

@@ -242,7 +242,7 @@ export class Link {
     for (const what of this.#unsaved) {
       try {
         this.#save(what);
-        this.#options.onChange(); // the ports for other machines follow the saved table
+        this.#options.onChange(); // the listeners that proxy other machines are built from the saved table
       } catch (error) {
         this.#options.log.debug({ error: messageOf(error) }, `still cannot save the ${what} of the machines`);
       }

@@ -170,7 +170,7 @@ export async function invite(before: Layout, options: InviteOptions, say: Report
       'this machine has no address but loopback. Connect it to a network, or give an address with --address',
     );
   }
-  if (config.machines === undefined) machineName(options);
+  if (config.machines === undefined) machineName(options); // throws for an invalid name
   await checkCanInvite(before);
   const needsRestart = !hasNodeNetwork(before);
   const { key } = await ensureIdentity(join(dataDir, linkName));

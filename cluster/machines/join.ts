@@ -181,7 +181,7 @@ export async function joinCluster(options: JoinOptions, say: ReportProgress): Pr
   const layout = layoutOf(options.own.config);
   const { dataDir } = layout;
   checkCanLink(layout);
-  listeningOf(options, layout.config.port);
+  listeningOf(options, layout.config.port); // throws for an invalid --port or --address
   const folder = join(dataDir, linkName);
   const asked = askedFileOf(dataDir);
   const wasAsked = hasAsked(dataDir, options.token);

@@ -4,7 +4,7 @@ import type { Identity } from '../../store/etcd/state-machine/identity.ts';
 import { type Layout, everyPlace } from '../state/layout/layout.ts';
 import { storeFlagsOf } from '../state/layout/store-flags.ts';
 
-/** Returns the number of founders with which the data belongs to this cluster; undefined if there is none. */
+/** Returns how many replicas founded the store, by finding the number that fits its IDs. Undefined if none fits. */
 export function foundersOfData(layout: Layout, data: KnownMembers & { identity: Identity }): number | undefined {
   const places = everyPlace(layout);
   const fits = (founders: number): boolean =>

@@ -112,7 +112,7 @@ function handOver(observed: ObservedMembers, from: readonly string[]): Step[] {
 }
 
 function remove(observed: ObservedMembers, replica: string, next: 'joins' | 'removed'): Step[] {
-  orderOfRemoval(observed, [replica]);
+  orderOfRemoval(observed, [replica]); // throws if the removal would cost the majority
   const leads = answerOf(observed.views[replica])?.role === 'leader';
   return [...(leads ? handOver(observed, [replica]) : []), { do: 'remove', replica, data: 'set-aside', next }];
 }
@@ -179,7 +179,7 @@ const removeElsewhere = (replica: string): Step => ({ do: 'remove', replica, dat
 function removeMachine(observed: ObservedMembers, table: Machines, key: string): Step[] {
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return [{ do: 'remove-nodes' }];
-  withoutMachine(table, key);
+  withoutMachine(table, key); // throws if the machine has the last voters
   const leaving = orderOfRemoval(observed, replicaNamesOf(gone)).filter((name) => memberIn(observed, name));
   return [
     ...handOver(observed, leaving),

@@ -169,7 +169,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
   const certificates = when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates });
-  // once new tls settings are saved, a later plan no longer sees that they call for a renewal
+  // renew before saving new tls settings: after a crash between the two steps, the next plan must still see the change
   const renewsFirst = changed?.some((key) => key.startsWith('tls.')) === true;
   const steps: Step[] = [
     ...when(isServing && drained.length > 0, { do: 'drain', nodes: drained }),

@@ -9,7 +9,7 @@ import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. If the component is a node with real containers, all its processes get the signal. */
 
-/** Signals need no cluster lock, so the records of another cluster's processes may still be here. */
+/** First forgets run files copied from another cluster. Taking the cluster's lock does so too, but signals take none. */
 function ownInitOf(layout: Layout, component: string) {
   forgetCopiedRuns(layout.dataDir);
   return namespacesOf(layout).initOf(component);

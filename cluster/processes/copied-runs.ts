@@ -28,7 +28,7 @@ export function isCopiedRun(runDir: string, name: string, run: RecordedProcess |
   );
 }
 
-/** True if both run folders name one running init process. Those outlive the components, as in an upgrade. */
+/** True if both run folders name the same running init process, which keeps its pid when components restart. */
 function sharesInit(runDir: string, other: string): boolean {
   return namesIn(join(runDir, 'ground')).some((node) => {
     const name = join('ground', node, 'first.json');

@@ -174,7 +174,7 @@ function heapFlagsOf(component: string): readonly string[] {
   return component === 'front' ? [smallNursery] : [...steadyHeap, smallNursery];
 }
 
-/** The balancer sends the logs, and the replicas write the audit log for it. */
+/** True for the components that read the OTEL_ variables: the balancer exports logs, and replicas write audit logs. */
 const exportsLogs = (component: string): boolean => component === 'front' || component.startsWith('replica-');
 const keepsVariables = (layout: Layout): boolean =>
   everyComponent(layout).some((name) => exportsLogs(name) && stateOf(layout, name).pid !== undefined);
@@ -274,7 +274,7 @@ export function noteEnd(layout: Layout, component: string, why: Partial<RunFile>
   }
 }
 
-/** Records that a failed start has left a component stopped, unless it has its own reason or was never started. */
+/** Records that a failed start has stopped a component, unless the component still has a run file or never ran. */
 export function noteAborted(layout: Layout, component: string): void {
   if (readRun(layout, component) === undefined && existsSync(logFileOf(layout, component)))
     noteEnd(layout, component, { pid: 0, started: '', isStopping: true, isAborted: true });

@@ -43,7 +43,7 @@ const quietMs = 10_000;
 
 const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
 
-/** Unpacks a file's start or all of it. A damaged file, as a power failure may leave it, counts as empty. */
+/** Decompresses a gzip file, or only its first bytes. A file that a power failure has damaged counts as empty. */
 function unpacked(bytes: Buffer): Buffer {
   try {
     return gunzipSync(bytes, { finishFlush: constants.Z_SYNC_FLUSH });

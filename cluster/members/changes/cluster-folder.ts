@@ -78,13 +78,14 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
     linkTo(to, folder);
-    if (isMoved) rmSync(layout.mergedFile, { force: true }); // or `prune` would remove those contexts
+    // the copy now owns the merged contexts, so pruning the original must not remove them from users' kubeconfigs
+    if (isMoved) rmSync(layout.mergedFile, { force: true });
     say(`This project is a copy of ${dirname(original)}; it now has its own copy of the cluster`);
   };
   await changeCluster(from, copy, say);
 }
 
-/** Also true if a cluster has lost its cluster.json. */
+/** True if the folder has a cluster, or the Raft logs of a cluster that has lost its cluster.json. */
 const hasData = (dataDir: string): boolean =>
   hasCluster(dataDir) ||
   namesIn(dataDir).some((name) => /^replica-\d+$/.test(name) && hasLog({ dir: join(dataDir, name) }));

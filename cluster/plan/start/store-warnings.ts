@@ -14,9 +14,9 @@ async function storeProblems(layout: Layout): Promise<readonly string[]> {
   return replica === undefined ? [] : (await describeMember(layout, replica, askTimeoutMs)).errors;
 }
 
-/** Returns the faults of the store that leave all components ready. Never rejects. */
+/** Returns warnings about store faults that no readiness check reveals, such as alarms. Never rejects. */
 export async function storeWarnings(layout: Layout, client: KubeClient, started: readonly string[]): Promise<string[]> {
-  // a node that starts runs into an alarm by itself, so save the connection to the store
+  // skip the call to the store if a node has just started, because an alarm would have failed that node's start
   const problems = layout.nodes.some(({ name }) => started.includes(name)) ? [] : storeProblems(layout).catch(() => []);
   return [
     ...(await unreadableObjects(client)).map(

@@ -15,7 +15,7 @@ export const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
 export type CaName = (typeof caNames)[number];
 
 function unusableFiles({ pkiDir: dir, replicas }: Layout): string[] {
-  // a worker has no keys of authorities
+  // a worker has only ca.crt, and no CA keys
   if (replicas.length === 0) return readCertificate(dir, 'ca') ? [] : ['ca.crt'];
   const ofCas = caNames.flatMap((name) => unusableFileOf(dir, name));
   return parsed(dir, 'sa.key', createPrivateKey) ? ofCas : [...ofCas, 'sa.key'];
@@ -55,7 +55,7 @@ export function checkAuthorities(layout: Layout, isRunning: boolean): Finding {
     const mend = ['kuorum down', ...removals, 'kuorum up'].join(' && ');
     return fault('certificates', `${problem}. Restore the originals if you have them. ${replacing}`, mend);
   }
-  // only a cluster that has had certificates has a kubeconfig
+  // an existing kubeconfig shows that the certificates once existed, and were lost
   if (existsSync(layout.kubeconfig)) return warning('certificates', `${problem}. ${replacing}`, 'kuorum up');
   return ok('certificates', 'not created yet; the first start creates them');
 }
