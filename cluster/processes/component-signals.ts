@@ -9,7 +9,7 @@ import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. If the component is a node with real containers, all its processes get the signal. */
 
-/** First forgets run files copied from another cluster. Taking the cluster's lock does so too, but signals take none. */
+/** First forgets run files copied from another cluster. The cluster's lock would do that, but signals skip the lock. */
 function ownInitOf(layout: Layout, component: string) {
   forgetCopiedRuns(layout.dataDir);
   return namespacesOf(layout).initOf(component);

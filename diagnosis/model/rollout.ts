@@ -1,5 +1,4 @@
 import { counted } from '../../base/text/counted.ts';
-import { controllerOf } from '../../client/types.ts';
 import { briefOf } from './brief.ts';
 import { differencesOf } from './differences.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
@@ -66,6 +65,9 @@ function lastSpecChange(
   return undefined;
 }
 
+const groupOf = ({ metadata }: AnyObject): string =>
+  metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
+
 /** What a frame shows of a pod, or of a pod's owner such as a ReplicaSet. */
 interface Shown {
   readonly group: string;
@@ -83,7 +85,7 @@ function shownOf({ link, versions }: ObjectHistory, { object }: Version): Shown 
   }
   const { text, level } = briefOf(object);
   const first = versions.find((version) => version.object !== undefined)?.object ?? object;
-  return { group: controllerOf(first)?.name ?? '', pod: { name: link.name, state: text, level } };
+  return { group: groupOf(first), pod: { name: link.name, state: text, level } };
 }
 
 function eventOf({ link }: ObjectHistory, before: Shown | undefined, after: Shown | undefined): string {

@@ -5,7 +5,7 @@ import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { setLogAside } from '../set-log-aside.ts';
 import { type Position, readNextChunk, recordsIn } from './log-tail.ts';
-import { containerRecords } from './read-records.ts';
+import { containerRecords, auditRecords } from './read-records.ts';
 
 void t.test('across copies and truncations, no line is read twice, and none is skipped in silence', async (t) => {
   const folder = t.testdir();
@@ -93,3 +93,7 @@ for (const [kind, damaged] of Object.entries({ empty: '', 'filled with zeros': '
     t.end();
   });
 }
+
+void t.test('auditRecords exports a line that is no JSON object as plain text', async (t) => {
+  t.strictSame(auditRecords(Buffer.from('null\n'), false).records, [{ timeNs: 0n, text: 'null', attributes: {} }]);
+});

@@ -1,4 +1,4 @@
-import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { type X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
