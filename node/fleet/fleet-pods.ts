@@ -1,5 +1,5 @@
 import { isReady } from '../../api/meta/conditions.ts';
-import { mainAndSidecars, containerNamed } from '../../api/pods/containers.ts';
+import { allContainerStatuses, containerNamed, mainAndSidecars } from '../../api/pods/containers.ts';
 import { isPodFinished } from '../../api/pods/pod-phase.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -46,8 +46,7 @@ function isSettled(pod: Pod): boolean {
   return isReady(pod) && deadline === undefined && mainAndSidecars(pod).every((c) => !processOf(pod, c).exit);
 }
 
-const hasRun = ({ status }: Pod): boolean =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some((each) => each.containerID);
+const hasRun = (pod: Pod): boolean => allContainerStatuses(pod).some((each) => each.containerID);
 
 /**
  * Returns the annotations that control the pod's simulation. Once a container has run, changes to them are ignored,

@@ -1,3 +1,4 @@
+import { isSidecar } from '../../api/pods/restart-policy.ts';
 import { simulateAnnotation } from '../../api/pods/simulation.ts';
 import type { Container, Pod, Probe } from '../../api/types/core-v1.ts';
 import { instantSetting } from './simulated-process.ts';
@@ -22,7 +23,7 @@ export function withoutDelays(pod: Pod): Pod {
   if (spec === undefined) return pod;
   const { containers, initContainers = [], restartPolicy } = spec;
   const ending = [
-    ...initContainers.filter((container) => container.restartPolicy !== 'Always'),
+    ...initContainers.filter((container) => !isSidecar(container)),
     ...(restartPolicy === 'Always' ? [] : containers),
   ];
   const quick = metadata?.annotations?.[simulateAnnotation] === undefined ? ending : [];

@@ -1,3 +1,4 @@
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { protocolNumber, type DnsConfig, type PodSandboxConfig, type UserNamespace } from '../../cri/types.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
@@ -53,7 +54,6 @@ export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
   const { metadata, spec } = pod;
   const security = spec?.securityContext;
   const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
-  const containers = [spec?.containers, spec?.initContainers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
   return {
     metadata: {
       name: metadata?.name ?? '',
@@ -88,7 +88,7 @@ export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
         supplementalGroups: security?.supplementalGroups ?? [],
         supplementalGroupsPolicy: groupsPolicyOf(pod),
         selinuxOptions: security?.seLinuxOptions,
-        privileged: containers.some(({ securityContext }) => securityContext?.privileged === true),
+        privileged: allContainers(pod).some(({ securityContext }) => securityContext?.privileged === true),
         seccomp: profileOf({ type: 'RuntimeDefault' }),
       },
       sysctls: Object.fromEntries((security?.sysctls ?? []).map((sysctl) => [dottedSysctl(sysctl.name), sysctl.value])),

@@ -7,6 +7,7 @@ import { namespaceMode, type IdMapping, type UserNamespace } from '../../cri/typ
 import { shiftOwners } from '../../runtime/oci/shift-owners.ts';
 import { ownIds } from '../../runtime/id-ranges.ts';
 import { howToGetIds, idsPerPod, podRanges, type ExistingIds } from '../../runtime/pod/pod-users.ts';
+import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
 import { volumeFolderOf } from '../volume-paths.ts';
 
 /** The file in a pod's folder that records its id range. Kubernetes' kubelet uses the same name. */
@@ -60,8 +61,7 @@ export class UserNamespaces {
     const uid = metadata?.uid ?? '';
     const hostId = this.#changesOwners && spec?.hostUsers === false ? this.#hostIdOf(uid) : undefined;
     if (hostId === undefined) return;
-    for (const { name, configMap, secret, downwardAPI, projected } of spec?.volumes ?? []) {
-      if (!(configMap ?? secret ?? downwardAPI ?? projected)) continue;
+    for (const { name } of spec?.volumes?.filter(isMadeOfObjects) ?? []) {
       await shiftOwners(volumeFolderOf(join(this.#podsDir, uid), name), { first: hostId, count: idsPerPod });
     }
   }

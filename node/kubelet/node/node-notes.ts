@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
 import type { NodeInput } from './node-input.ts';
 
@@ -37,9 +38,9 @@ export const noteConditions = (input: NodeInput, before: readonly NodeCondition[
   });
 
 /** Joins the messages of the node's Simulated and Limited conditions that are True. Undefined if there are none. */
-export function nodeNoteOf({ status }: Node): string | undefined {
+export function nodeNoteOf(node: Node): string | undefined {
   const texts = notes.flatMap(({ type }) => {
-    const condition = status?.conditions?.find((each) => each.type === type);
+    const condition = conditionOf(node, type);
     return condition?.status === 'True' ? [condition.message ?? ''] : [];
   });
   return texts.length > 0 ? texts.join('; ') : undefined;

@@ -1,4 +1,5 @@
 /** Changes the resources of running containers: https://kep.k8s.io/1287 */
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { amountOf, podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type {
@@ -28,7 +29,7 @@ export function resourcesNow(
 ): ResourceRequirements {
   const known = record.resources.get(id);
   if (known !== undefined) return known;
-  const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
+  const statuses = allContainerStatuses(pod);
   return statuses.find(({ containerID }) => containerID?.endsWith(id))?.resources ?? container.resources ?? {};
 }
 
@@ -113,9 +114,8 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
   if (pending === undefined || spec === undefined) return pod;
-  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
   const resources = spec.resources && (status.resources ?? spec.resources);
-  return withResourcesOf({ ...pod, spec: { ...spec, resources } }, statuses);
+  return withResourcesOf({ ...pod, spec: { ...spec, resources } }, allContainerStatuses(pod));
 }
 
 /** Returns why a resize must wait for room on the node. Undefined if the resized pod fits. */

@@ -5,6 +5,7 @@ import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { isCritical } from '../eviction/rank-pods.ts';
+import { isExtended } from '../node/node-object.ts';
 import type { Failure } from '../plan/pod-record.ts';
 
 /** Returns why a node refuses a pod. Runs only the checks that do not depend on the node's other pods. */
@@ -62,7 +63,7 @@ export function admissionFailure(
   for (const [name, requested] of Object.entries(podRequests(pod))) {
     // skip extended resources that the kubelet does not know: a user has written them into the node's status, and only
     // the scheduler counts them
-    if (name.includes('/') && !(name in allocatable)) continue;
+    if (isExtended(name) && !(name in allocatable)) continue;
     const used = others.reduce((sum, other) => sum + (podRequests(other)[name] ?? 0), 0);
     const capacity = allocatable[name] ?? 0;
     if (requested > 0 && used + requested > capacity) return out(name, requested, used, capacity);

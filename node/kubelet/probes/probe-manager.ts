@@ -1,4 +1,5 @@
-import type { Container, Probe } from '../../../api/types/core-v1.ts';
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
+import type { Probe } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { ProbeResults } from '../plan/pod-record.ts';
@@ -28,12 +29,6 @@ interface Watched {
   readonly startedMs: number;
   readonly workers: Partial<Record<ProbeKind, Worker>>;
 }
-
-const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = {
-  startup: (container) => container.startupProbe,
-  liveness: (container) => container.livenessProbe,
-  readiness: (container) => container.readinessProbe,
-};
 
 /**
  * Kubernetes first probes a container about a second after its start; this kubelet may probe at once.
@@ -92,13 +87,12 @@ export class ProbeManager {
     const startedMs = clock.monotonicMs() - Math.max(0, clock.nowMs() - startedAtMs);
     const watched: Watched = { target, startedMs, workers: {} };
     this.#watched.set(target.containerId, watched);
-    const { containerStatuses = [], initContainerStatuses = [] } = target.pod.status ?? {};
-    const earlier = [...containerStatuses, ...initContainerStatuses].find(({ containerID }) =>
+    const earlier = allContainerStatuses(target.pod).find(({ containerID }) =>
       containerID?.endsWith(`//${target.containerId}`),
     );
     const wasOk = { startup: earlier?.started === true, readiness: earlier?.ready === true, liveness: true };
     for (const kind of probeKinds) {
-      const probe = probeOf[kind](target.container);
+      const probe = target.container[`${kind}Probe`];
       if (probe === undefined) continue;
       const worker: Worker = { kind, probe, state: initialProbeState(kind), cancel: () => {} };
       if (wasOk[kind]) worker.state = { ...worker.state, ok: true };

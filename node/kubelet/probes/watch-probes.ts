@@ -1,3 +1,4 @@
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { isRunning, readySandbox, type ObservedPod } from '../plan/observed-pod.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { podIpsOf } from '../status/pod-ips.ts';
@@ -10,12 +11,11 @@ export function watchProbes(
   observed: ObservedPod,
 ): void {
   const { pod } = record;
-  const containers = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
   const ids = observed.containers.map(({ id }) => id);
   for (const id of record.containerIds) if (!ids.includes(id)) probes.forget(id);
   record.containerIds = ids;
   for (const found of observed.containers) {
-    const container = containers.find(({ name }) => name === found.metadata.name);
+    const container = pod && containerNamed(pod, found.metadata.name);
     if (!pod || !container || !isRunning(found)) {
       probes.forget(found.id);
       continue;

@@ -1,4 +1,4 @@
-import type { Pod } from '../../../api/types/core-v1.ts';
+import { allContainers } from '../../../api/pods/containers.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -7,11 +7,6 @@ import { type KubeletRequest, answerText, closeSignalOf, writePart } from './kub
 import { logContainerId } from './log-container.ts';
 import { logOptionsOf, LogOptionsError } from './log-options.ts';
 import { readLog } from './log-reader.ts';
-
-const hasContainer = ({ spec }: Pod, name: string): boolean =>
-  [spec?.containers, spec?.initContainers, spec?.ephemeralContainers].some((list) =>
-    list?.some((each) => each.name === name),
-  );
 
 /** GET /containerLogs/NAMESPACE/POD/CONTAINER */
 export async function containerLogs({ options, request, response, parts, query }: KubeletRequest): Promise<void> {
@@ -25,7 +20,7 @@ export async function containerLogs({ options, request, response, parts, query }
     answerText(response, 404, `pod ${JSON.stringify(podName)} does not exist`);
     return;
   }
-  if (!hasContainer(pod, container)) {
+  if (!allContainers(pod).some(({ name }) => name === container)) {
     answerText(response, 404, `container ${JSON.stringify(container)} not found in pod ${JSON.stringify(podName)}`);
     return;
   }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
+import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
 import type { PodFiles } from '../pod-files.ts';
 import { fileSystemOf, folderUsage, type FolderUsage } from './folder-usage.ts';
 import type { ContainerStats, FsStats, PodStats, VolumeStats } from './summary-types.ts';
@@ -21,8 +22,7 @@ interface PodDisk {
 /** How long measured sizes are cached (the same time as in Kubernetes), because walking folders is expensive. */
 const keptMs = 60_000;
 
-const isCounted = ({ emptyDir, configMap, secret, downwardAPI, projected }: Volume): boolean =>
-  (emptyDir ?? configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
+const isCounted = (volume: Volume): boolean => volume.emptyDir !== undefined || isMadeOfObjects(volume);
 const isOwnFileSystem = (volume: Volume): boolean => volume.emptyDir?.medium === 'Memory' || isExternal(volume);
 
 /** True for an emptyDir whose medium is not Memory. Only such volumes count toward the pod's disk usage. */

@@ -1,4 +1,4 @@
-import { conditionOf } from '../../../api/meta/conditions.ts';
+import { conditionOf, isConditionTrue } from '../../../api/meta/conditions.ts';
 import { quantityTexts } from '../../../api/meta/quantity-list.ts';
 import { containerNamed } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
@@ -73,7 +73,7 @@ function containersReady(pod: Pod, { containers, init }: ContainerStatuses, phas
 
 /** A pod stays initialized while its init containers run again, in a new sandbox or after RestartAllContainers. */
 const hasInitialized = (pod: Pod, { initialized }: ContainerStatuses): boolean =>
-  initialized || (pod.status?.conditions ?? []).some(({ type, status }) => type === 'Initialized' && status === 'True');
+  initialized || isConditionTrue(pod, 'Initialized');
 
 function initialized(pod: Pod, statuses: ContainerStatuses, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };

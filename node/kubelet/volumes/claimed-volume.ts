@@ -1,5 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { allContainers } from '../../../api/pods/containers.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../../api/types/core-v1.ts';
 import { isClaimBound, isVolumeFor, provisionedBy } from '../../../api/volumes/binding.ts';
@@ -31,8 +32,7 @@ export interface MountPlace extends HostPathPlace {
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
 function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: PersistentVolumeSpec): void {
-  const containers = [pod.spec?.initContainers, pod.spec?.containers, pod.spec?.ephemeralContainers];
-  for (const { volumeMounts = [], volumeDevices = [] } of containers.flatMap((list) => list ?? [])) {
+  for (const { volumeMounts = [], volumeDevices = [] } of allContainers(pod)) {
     const [wrong, place] = volumeMode === 'Block' ? [volumeMounts, 'volumeMounts'] : [volumeDevices, 'volumeDevices'];
     if (!wrong.some(({ name }) => name === volumeName)) continue;
     throw new MissingSourceError(`volume ${volumeName} has volumeMode ${volumeMode}, but is specified in ${place}`);

@@ -1,5 +1,6 @@
 import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ownIds } from '../../runtime/id-ranges.ts';
 
@@ -66,9 +67,10 @@ export async function applyFsGroup(
 
 /** Returns the runAsUser that all containers share, else undefined. That user owns the pod's token files. */
 export function onlyUserOf({ spec }: Pod): number | undefined {
-  const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
   const users = new Set(
-    containers.map(({ securityContext }) => securityContext?.runAsUser ?? spec?.securityContext?.runAsUser),
+    allContainers({ spec }).map(
+      ({ securityContext }) => securityContext?.runAsUser ?? spec?.securityContext?.runAsUser,
+    ),
   );
   const [user] = users;
   return users.size === 1 ? user : undefined;
