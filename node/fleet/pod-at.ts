@@ -4,7 +4,7 @@ import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../kubelet/plan/observed-pod.ts';
 import { reportedIps } from '../kubelet/status/pod-ips.ts';
-import type { Failure, Waiting } from '../kubelet/plan/pod-record.ts';
+import { deadlineExceeded, type Failure, type Waiting } from '../kubelet/plan/pod-record.ts';
 import { backoffLeftMs, nextBackoff, restartDelayMsMax, type BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
@@ -206,11 +206,6 @@ export interface PodState extends PodMoment {
   readonly hasEnded: boolean;
   readonly failure?: Failure | undefined;
 }
-
-const deadlineExceeded: Failure = {
-  reason: 'DeadlineExceeded',
-  message: 'Pod was active on the node longer than the specified deadline',
-};
 
 /** Like `podAt`, but also stops the pod when it is deleted, passes its deadline, or its main containers have ended. */
 export function podStateAt(

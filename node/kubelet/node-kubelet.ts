@@ -10,6 +10,7 @@ import { nodes, pods, services } from '../../client/resources.ts';
 import type { Informer } from '../../client/types.ts';
 import { admissionFailure, nodeFailure, pressureFailure } from './pods/admission.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
+import { isMirror } from './static/manifest.ts';
 import { csiStorage } from './volumes/csi/csi-storage.ts';
 import type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 import { makeServices, podCgroupsOf, type KubeletServices } from './kubelet-services.ts';
@@ -31,7 +32,6 @@ import { runtimeHealth, type RuntimeHealth } from './runtime/runtime-health.ts';
 import { hostHasAppArmor } from '../../base/system/apparmor.ts';
 import { securityFailure } from './containers/security-admission.ts';
 import { shutdownNotReady } from './shutdown/node-shutdown.ts';
-import { isMirror } from './static/static-pods.ts';
 import type { KubeletEnvironment } from './surroundings.ts';
 import { UserNamespaces } from './containers/user-namespaces.ts';
 

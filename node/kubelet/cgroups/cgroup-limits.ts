@@ -15,11 +15,15 @@ export interface CgroupLimits {
 const cpuSharesMin = 2;
 const cpuSharesMax = 262_144;
 const weightMax = 10_000;
-const periodMicroseconds = 100_000;
+export const cpuPeriodMicroseconds = 100_000;
 const quotaMicrosecondsMin = 1000;
 
 export const sharesOf = (cpuMillis: number): number =>
   Math.min(cpuSharesMax, Math.max(cpuSharesMin, Math.floor((cpuMillis * 1024) / 1000)));
+
+/** Returns the CPU time that a limit allows in each period, in microseconds. */
+export const quotaOf = (cpuMillis: number): number =>
+  Math.max(quotaMicrosecondsMin, Math.floor((cpuMillis * cpuPeriodMicroseconds) / 1000));
 
 /** Returns the limits of the pod's cgroup, which apply to all its containers together. */
 export function podCgroupLimits(pod: Pod, pidsMax: number): CgroupLimits {
@@ -47,13 +51,13 @@ const weightOf = (shares: number): number =>
  */
 export function limitFiles(limits: CgroupLimits, isUnified: boolean): LimitFiles {
   const { cpuShares = cpuSharesMin, cpuMillis, memoryBytes, pids } = limits;
-  const quota = cpuMillis && Math.max(quotaMicrosecondsMin, Math.floor((cpuMillis * periodMicroseconds) / 1000));
+  const quota = cpuMillis && quotaOf(cpuMillis);
   const pidsFiles = [['pids.max', String(pids ?? 'max')]] as const;
   if (isUnified) {
     return {
       cpu: [
         ['cpu.weight', String(weightOf(cpuShares))],
-        ['cpu.max', `${quota ?? 'max'} ${periodMicroseconds}`],
+        ['cpu.max', `${quota ?? 'max'} ${cpuPeriodMicroseconds}`],
       ],
       memory: [['memory.max', String(memoryBytes ?? 'max')]],
       pids: pidsFiles,
@@ -62,7 +66,7 @@ export function limitFiles(limits: CgroupLimits, isUnified: boolean): LimitFiles
   return {
     cpu: [
       ['cpu.shares', String(cpuShares)],
-      ['cpu.cfs_period_us', String(periodMicroseconds)],
+      ['cpu.cfs_period_us', String(cpuPeriodMicroseconds)],
       ['cpu.cfs_quota_us', String(quota ?? -1)],
     ],
     memory: [['memory.limit_in_bytes', String(memoryBytes ?? -1)]],

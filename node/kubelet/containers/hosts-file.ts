@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
-import { hostnameOf } from './sandbox-config.ts';
+import { fqdnOf, hostnameOf } from './sandbox-config.ts';
 
 const ofLoopback = [
   '127.0.0.1\tlocalhost',
@@ -28,9 +28,7 @@ export async function hostsFile(pod: Pod, podIps: readonly string[], domain: str
     const aliases = aliasLines(pod).map((line) => `${line}\n`);
     return `# Kubernetes-managed hosts file (host network).\n${ofNode}${aliases.join('')}`;
   }
-  const name = hostnameOf(pod);
-  const { subdomain, hostnameOverride } = pod.spec ?? {};
-  const full = subdomain && !hostnameOverride ? `${name}.${subdomain}.${pod.metadata?.namespace}.svc.${domain}\t` : '';
-  const own = podIps.map((ip) => `${ip}\t${full}${name}`);
+  const names = [fqdnOf(pod, domain) ?? [], hostnameOf(pod)].flat();
+  const own = podIps.map((ip) => [ip, ...names].join('\t'));
   return `${['# Kubernetes-managed hosts file.', ...ofLoopback, ...own, ...aliasLines(pod)].join('\n')}\n`;
 }

@@ -4,7 +4,7 @@ import { protocolNumber, type DnsConfig, type PodSandboxConfig, type UserNamespa
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
 import { podLabels } from '../plan/observed-pod.ts';
 import { dottedSysctl } from './security-admission.ts';
-import { groupsPolicyOf, namespaceOptionsOf, profileOf } from './security-context.ts';
+import { groupsPolicyOf, int64Value, namespaceOptionsOf, profileOf } from './security-context.ts';
 
 export const podLabelsOf = ({ metadata }: Pod): Record<string, string> => ({
   [podLabels.name]: metadata?.name ?? '',
@@ -20,14 +20,19 @@ export function hostnameOf({ metadata, spec }: Pod): string {
   return name.slice(0, hostnameBytesMax).replace(/[-.]+$/, '');
 }
 
+/** Returns a pod's fully qualified name. Undefined without a subdomain, or with `hostnameOverride`. */
+export function fqdnOf(pod: Pod, clusterDomain: string): string | undefined {
+  const { subdomain, hostnameOverride } = pod.spec ?? {};
+  if (!subdomain || hostnameOverride) return undefined;
+  return `${hostnameOf(pod)}.${subdomain}.${pod.metadata?.namespace ?? ''}.svc.${clusterDomain}`;
+}
+
 const fqdnBytesMax = 64;
 
 /** Returns the hostname to set in the pod's UTS namespace. With `setHostnameAsFQDN`, throws if the FQDN is too long. */
 function kernelHostname(pod: Pod, clusterDomain: string): string {
-  const { metadata, spec } = pod;
-  const name = hostnameOf(pod);
-  if (spec?.setHostnameAsFQDN !== true || !spec.subdomain || spec.hostnameOverride) return name;
-  const whole = `${name}.${spec.subdomain}.${metadata?.namespace ?? ''}.svc.${clusterDomain}`;
+  const whole = fqdnOf(pod, clusterDomain);
+  if (pod.spec?.setHostnameAsFQDN !== true || whole === undefined) return hostnameOf(pod);
   if (whole.length <= fqdnBytesMax) return whole;
   throw new Error(
     `failed to construct FQDN from pod hostname and cluster domain, FQDN ${whole} is too long ` +
@@ -53,7 +58,6 @@ export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
   const { cgroupParent = '' } = input;
   const { metadata, spec } = pod;
   const security = spec?.securityContext;
-  const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
   return {
     metadata: {
       name: metadata?.name ?? '',
@@ -83,8 +87,8 @@ export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
       cgroupParent,
       securityContext: {
         namespaceOptions: namespaceOptionsOf(pod, userNamespace),
-        runAsUser: value(security?.runAsUser),
-        runAsGroup: value(security?.runAsGroup),
+        runAsUser: int64Value(security?.runAsUser),
+        runAsGroup: int64Value(security?.runAsGroup),
         supplementalGroups: security?.supplementalGroups ?? [],
         supplementalGroupsPolicy: groupsPolicyOf(pod),
         selinuxOptions: security?.seLinuxOptions,

@@ -11,7 +11,7 @@ import type {
   SecurityProfile,
   UserNamespace,
 } from '../../cri/types.ts';
-import { sharesOf } from '../cgroups/cgroup-limits.ts';
+import { cpuPeriodMicroseconds, quotaOf, sharesOf } from '../cgroups/cgroup-limits.ts';
 import { appArmorOf } from './security-admission.ts';
 
 const maskedPaths = [
@@ -50,6 +50,8 @@ export function profileOf(
   };
 }
 
+export const int64Value = (value: number | undefined) => (value === undefined ? undefined : { value });
+
 /** Puts an ephemeral container in its target's PID namespace, unless the pod has hostPID or shareProcessNamespace. */
 function withTarget(options: NamespaceOption, targetId: string | undefined): NamespaceOption {
   if (targetId === undefined || options.pid !== namespaceMode.container) return options;
@@ -75,7 +77,6 @@ export function securityContextOf(
 ): LinuxContainerSecurityContext {
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
-  const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
   const user = own.runAsUser ?? shared.runAsUser;
   const group = own.runAsGroup ?? shared.runAsGroup;
   // CRI requires a user whenever a group is set
@@ -86,9 +87,9 @@ export function securityContextOf(
     capabilities: { addCapabilities: own.capabilities?.add ?? [], dropCapabilities: own.capabilities?.drop ?? [] },
     privileged: own.privileged === true,
     namespaceOptions: withTarget(namespaceOptionsOf(pod, userNamespace), targetId),
-    runAsUser: value(typeof ofImage === 'number' ? ofImage : user),
+    runAsUser: int64Value(typeof ofImage === 'number' ? ofImage : user),
     ...(typeof ofImage === 'string' && { runAsUsername: ofImage }),
-    runAsGroup: value(group),
+    runAsGroup: int64Value(group),
     readonlyRootfs: own.readOnlyRootFilesystem === true,
     supplementalGroups: [...new Set([...groups, ...volumeGroups])],
     supplementalGroupsPolicy: groupsPolicyOf(pod),
@@ -103,8 +104,6 @@ export function securityContextOf(
 
 export const groupsPolicyOf = ({ spec }: Pod): number =>
   supplementalGroupsPolicy[spec?.securityContext?.supplementalGroupsPolicy ?? 'Merge'] ?? 0;
-
-const cpuPeriodMicroseconds = 100_000;
 
 /** Returns the score for the kernel's OOM killer, which kills BestEffort pods first and Guaranteed ones last. */
 function oomScoreAdjustOf(pod: Pod, memoryRequest: number, machineMemory: number): number {
@@ -138,7 +137,7 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
   const leastRequest = Math.min(...served.map(({ resources }) => amount('memory', resources?.requests)));
   return {
     cpuPeriod: cpuPeriodMicroseconds,
-    cpuQuota: cpuLimit > 0 ? Math.max(1000, (cpuLimit * cpuPeriodMicroseconds) / 1000) : 0,
+    cpuQuota: cpuLimit > 0 ? quotaOf(cpuLimit) : 0,
     cpuShares: sharesOf(cpuRequest),
     memoryLimitInBytes: limitOf('memory'),
     oomScoreAdj: oomScoreAdjustOf(

@@ -1,5 +1,7 @@
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
+import { sourceAnnotation } from '../static/manifest.ts';
 import type { PodStats } from '../stats/summary-types.ts';
 import { signals, type Signal } from './thresholds.ts';
 
@@ -18,11 +20,11 @@ export function usageOf({ stats }: Candidate, signal: Signal): number | undefine
 }
 
 /** Pods with at least this priority are never evicted, and neither are static pods and mirror pods. */
-const systemCriticalPriority = 2_000_000_000;
+export const systemCriticalPriority = 2_000_000_000;
 export const isCritical = ({ metadata, spec }: Pod): boolean =>
   (spec?.priority ?? 0) >= systemCriticalPriority ||
-  metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined ||
-  (metadata?.annotations?.['kubernetes.io/config.source'] ?? 'api') !== 'api';
+  metadata?.annotations?.[mirrorAnnotation] !== undefined ||
+  (metadata?.annotations?.[sourceAnnotation] ?? 'api') !== 'api';
 
 /** Sorts pods for eviction: those that exceed their requests first, then lowest priority, then largest excess. */
 export function rankPods(candidates: readonly Candidate[], signal: Signal): Candidate[] {

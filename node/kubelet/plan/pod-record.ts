@@ -30,6 +30,11 @@ export interface Failure {
   readonly isDisruption?: boolean;
 }
 
+export const deadlineExceeded: Failure = {
+  reason: 'DeadlineExceeded',
+  message: 'Pod was active on the node longer than the specified deadline',
+};
+
 export interface ProbeResults {
   readonly started: boolean;
   readonly ready: boolean;

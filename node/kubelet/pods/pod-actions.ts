@@ -18,7 +18,7 @@ import { containerConfigOf } from '../containers/container-config.ts';
 import { startContainer, type EventSink, type StarterOptions } from '../containers/container-starter.ts';
 import { ContainerStopper } from '../containers/container-stopper.ts';
 import { dnsConfigOf, hostResolver, type ClusterDns } from '../containers/dns-config.ts';
-import { earlierContainers, type EarlierContainer } from '../containers/earlier-containers.ts';
+import { earlierContainers } from '../containers/earlier-containers.ts';
 import { StartError } from '../images/image-puller.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
 import type { LocalVolumes } from '../volumes/local-volumes.ts';
@@ -114,12 +114,12 @@ export class PodActions {
 
   /**
    * Resumes a simulated pod that was restored from a snapshot. Its status lists containers that the runtime lacks, so
-   * this method recreates them in the runtime and returns them.
+   * this method recreates them in the runtime. Returns false if there is nothing to resume.
    */
-  async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
+  async resume(record: PodRecord, pod: Pod): Promise<boolean> {
     const { resume, simulates, features, machineMemory } = this.#options;
     const earlier = resume && simulates(pod) ? earlierContainers(pod) : [];
-    if (resume === undefined || earlier.length === 0) return [];
+    if (resume === undefined || earlier.length === 0) return false;
     const handler = handlerFeatures(features());
     const common = { pod, environment: new Map(), hostPaths: [], extraMounts: [], machineMemory, round: 0, handler };
     const containers = earlier.map(({ container, attempt, id, startedAtMs, end }) => {
@@ -133,7 +133,7 @@ export class PodActions {
       ips: pod.spec?.hostNetwork ? [] : reportedIps(pod),
       containers,
     });
-    return earlier;
+    return true;
   }
 
   /**

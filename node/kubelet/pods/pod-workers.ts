@@ -20,7 +20,14 @@ import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
 import type { KubeletActivity } from '../metrics/activity.ts';
 import type { PodActions } from './pod-actions.ts';
 import type { PodFiles } from '../pod-files.ts';
-import { newRecord, noteEdits, type Failure, type PodRecord, type ResizePending } from '../plan/pod-record.ts';
+import {
+  deadlineExceeded,
+  newRecord,
+  noteEdits,
+  type Failure,
+  type PodRecord,
+  type ResizePending,
+} from '../plan/pod-record.ts';
 import { podStatus, type StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAfterEarlierResizes, type Holder } from '../plan/resize-order.ts';
 import { asksForResize, memoryInUse } from '../plan/resize.ts';
@@ -229,9 +236,7 @@ export class PodWorkers {
     const { pod, admitted, deleted } = record;
     const isNew = pod !== undefined && !admitted && !deleted && observed.sandboxes.length === 0;
     if (!isNew || pod.metadata?.deletionTimestamp !== undefined) return observed;
-    const earlier = await actions.resume(record, pod);
-    if (earlier.length === 0) return observed;
-    return observePod(cri, record.uid);
+    return (await actions.resume(record, pod)) ? observePod(cri, record.uid) : observed;
   }
 
   /** Returns the other pods that hold resources of the node. */
@@ -265,9 +270,8 @@ export class PodWorkers {
 
   #failForDeadline(record: PodRecord, pod: Pod): void {
     if (record.failure || isPodFinished(pod)) return;
-    const message = 'Pod was active on the node longer than the specified deadline';
-    record.failure = { reason: 'DeadlineExceeded', message };
-    this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);
+    record.failure = deadlineExceeded;
+    this.#options.recorder.event(pods, pod, 'Normal', deadlineExceeded.reason, deadlineExceeded.message);
   }
 
   async #statusInput(record: PodRecord, pod: Pod, observed: ObservedPod, ending: boolean): Promise<StatusInput> {

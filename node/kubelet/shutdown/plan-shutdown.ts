@@ -1,5 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { KubeletSettings, PriorityGrace } from '../configuration/fields.ts';
+import { systemCriticalPriority } from '../eviction/rank-pods.ts';
 
 export interface ShutdownStep {
   readonly pods: readonly Pod[];
@@ -11,8 +12,6 @@ type ShutdownSettings = Pick<
   KubeletSettings,
   'shutdownGracePeriod' | 'shutdownGracePeriodCriticalPods' | 'shutdownGracePeriodByPodPriority'
 >;
-
-const systemCriticalPriority = 2_000_000_000;
 
 /**
  * Returns the grace periods, the lowest priority first.

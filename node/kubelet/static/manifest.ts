@@ -9,6 +9,7 @@ import { podReferences } from '../../../api/pods/pod-references.ts';
 import { schemaOf } from '../../../api/schema/schema.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { validatePod } from '../../../api/kinds/core/pod-validation.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 
 /** Thrown if a manifest file does not contain a valid static pod. The message gives the reason. */
 export class ManifestError extends Error {
@@ -52,6 +53,9 @@ function refuseReferences(pod: Pod): void {
 }
 
 export const isStatic = ({ metadata }: Pod): boolean => metadata?.annotations?.[sourceAnnotation] === 'file';
+
+/** True for a mirror pod: the API object that represents a static pod. */
+export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined;
 
 /** Returns a file's pod with defaults applied. Throws a ManifestError. */
 export function staticPod(text: string, path: string, nodeName: string): Pod {

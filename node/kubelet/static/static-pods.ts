@@ -1,5 +1,6 @@
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
@@ -8,11 +9,7 @@ import { pods } from '../../../client/resources.ts';
 import { keyOf, type KubeClient, type Lister } from '../../../client/types.ts';
 import { PeriodicTask } from '../../../base/time/periodic-task.ts';
 import { readManifests, type ReadManifests } from './manifest-files.ts';
-
-export const mirrorAnnotation = 'kubernetes.io/config.mirror';
-
-/** True for a mirror pod: the API object that represents a static pod. */
-export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined;
+import { isMirror } from './manifest.ts';
 
 /** Runs static pods. */
 export interface StaticPodRunner {

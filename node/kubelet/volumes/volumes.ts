@@ -11,6 +11,7 @@ import { claimNameOf } from '../../../api/pods/pod-references.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { hasFiles, writeAtomically, type VolumeFile } from './atomic-files.ts';
 import { fieldValue, resourceValue, type NodeFacts } from '../sources/field-ref.ts';
+import { unregisteredDriverText } from './csi/csi-request.ts';
 import type { CsiVolumes } from './csi/csi-volumes.ts';
 import { hostPathOf } from './host-path.ts';
 import { deviceFolderOf } from './loop-device.ts';
@@ -178,10 +179,7 @@ async function makeEmptyDir(context: VolumeContext, folder: string, source: Empt
 }
 
 function unsupported(volume: Volume): string {
-  if (volume.csi) {
-    const failed = 'kubernetes.io/csi: mounter.SetUpAt failed to get CSI client';
-    return `${failed}: driver name ${volume.csi.driver} not found in the list of registered CSI drivers`;
-  }
+  if (volume.csi) return unregisteredDriverText(volume.csi.driver);
   const kind = Object.keys(volume).find((key) => key !== 'name') ?? 'unknown';
   return `volumes of type ${kind} are not supported by this kubelet`;
 }

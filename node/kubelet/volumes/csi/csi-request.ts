@@ -1,5 +1,7 @@
 import type { CSIPersistentVolumeSource, PersistentVolumeClaim, Pod } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../../api/types/storage-v1.ts';
+import { unverifiedClaims } from '../../../../base/crypto/json-web-token.ts';
+import { rfc3339 } from '../../../../base/time/rfc3339.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import { secretData, type PodSources } from '../../sources/pod-sources.ts';
 import { accessMode, nodeCapability, type VolumeCapability } from './csi-proto.ts';
@@ -16,6 +18,9 @@ export interface WantedVolume {
   readonly mode: string;
   readonly mountFlags: readonly string[];
 }
+
+export const unregisteredDriverText = (driver: string): string =>
+  `kubernetes.io/csi: mounter.SetUpAt failed to get CSI client: driver name ${driver} not found in the list of registered CSI drivers`;
 
 function accessModeOf(mode: string, capabilities: ReadonlySet<number>): number {
   if (mode === 'ReadOnlyMany') return accessMode.multiNodeReaderOnly;
@@ -55,13 +60,6 @@ const podInfo = ({ metadata, spec }: Pod, isInline: boolean): Record<string, str
 
 const tokensKey = 'csi.storage.k8s.io/serviceAccount.tokens';
 
-/** Returns a token's expiration time, from its `exp` claim. */
-export function tokenExpiry(token: string): string {
-  const [, payload = ''] = token.split('.');
-  const { exp = 0 } = JSON.parse(Buffer.from(payload, 'base64url').toString() || '{}') as { exp?: number };
-  return new Date(exp * 1000).toISOString().replace('.000Z', 'Z');
-}
-
 /** Returns the tokens of the pod's service account for the driver's audiences. */
 async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSources): Promise<Record<string, string>> {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
@@ -70,7 +68,7 @@ async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSou
     const account = pod.spec?.serviceAccountName || 'default';
     const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: { name, uid } });
     if (token === undefined) throw new MissingSourceError(`service account "${account}" has no token`);
-    tokens[audience] = { token, expirationTimestamp: tokenExpiry(token) };
+    tokens[audience] = { token, expirationTimestamp: rfc3339((unverifiedClaims(token)?.exp ?? 0) * 1000) };
   }
   return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
 }

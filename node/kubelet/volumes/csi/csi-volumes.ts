@@ -19,7 +19,14 @@ import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
 import { expandVolume } from '../expansion.ts';
 import { nodeCapability } from './csi-proto.ts';
-import { capabilityOf, podContext, secretsOf, takesGroup, type WantedVolume } from './csi-request.ts';
+import {
+  capabilityOf,
+  podContext,
+  secretsOf,
+  takesGroup,
+  unregisteredDriverText,
+  type WantedVolume,
+} from './csi-request.ts';
 
 export interface CsiVolumesOptions {
   readonly client: KubeClient;
@@ -184,8 +191,7 @@ export class CsiVolumes {
   #socketOf(driver: string): string {
     const socket = this.#options.socketOf(driver);
     if (socket !== undefined) return socket;
-    const failed = 'kubernetes.io/csi: mounter.SetUpAt failed to get CSI client';
-    throw new MissingSourceError(`${failed}: driver name ${driver} not found in the list of registered CSI drivers`);
+    throw new MissingSourceError(unregisteredDriverText(driver));
   }
 
   async #mounting(pod: Pod, podDir: string, wanted: WantedVolume): Promise<Mounting> {
