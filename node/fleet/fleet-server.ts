@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../client/api-errors.ts';
@@ -11,12 +12,6 @@ export interface FleetServerOptions extends Omit<KubeletServerOptions, 'nodeAt' 
 }
 
 const connectionsOfNodeMax = 100;
-
-const listen = (server: Server, address: string): Promise<number> =>
-  new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, address, () => resolve((server.address() as AddressInfo).port));
-  });
 
 /** Serves the kubelet API of many nodes, each with its own port. */
 export class FleetServer {
@@ -51,7 +46,8 @@ export class FleetServer {
       const listener = createServer((socket) => this.#server.accept(socket));
       listener.maxConnections = connectionsOfNodeMax;
       try {
-        const port = await listen(listener, this.#address);
+        await once(listener.listen(0, this.#address), 'listening');
+        const { port } = listener.address() as AddressInfo;
         this.#ports.set(name, port);
         this.#atPort.set(port, name);
       } catch (error) {

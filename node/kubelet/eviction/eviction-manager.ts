@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
@@ -35,9 +36,6 @@ const hardEvictionGraceMs = 1000;
 const endMsMax = 30_000;
 /** How often to measure disk usage while any pod has a storage limit. */
 const storageMaxAgeMs = 10_000;
-
-const isSame = (a: ReadonlySet<PressureType>, b: ReadonlySet<PressureType>): boolean =>
-  a.size === b.size && [...a].every((type) => b.has(type));
 
 /** Keeps the node alive when memory, disk or process ids run short: it evicts one pod at a time. */
 export class EvictionManager {
@@ -86,7 +84,7 @@ export class EvictionManager {
     this.#state = step.state;
     const before = this.#pressures;
     this.#pressures = step.pressures;
-    if (!isSame(before, step.pressures)) changed();
+    if (!isDeepStrictEqual(before, step.pressures)) changed();
     return step.reclaim;
   }
 

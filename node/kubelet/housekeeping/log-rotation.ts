@@ -26,14 +26,18 @@ export const compressed = '.gz';
 export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
+/** Returns the time in a rotated file's name, which is rounded down to a second. Undefined if the name has none. */
+export function rotatedAtMs(part: string): number | undefined {
+  const [, year, month, day, ...time] = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(part) ?? [];
+  return Date.parse(`${year}-${month}-${day}T${time.join(':')}Z`) || undefined;
+}
+
 /**
  * Returns the name of the next rotated file. Readers order the files by name, so the new name sorts after all `parts`
  * (the earlier rotated files), even if the clock was set back.
  */
 export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
-  const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
-  const [, year, month, day, ...time] = stamp ?? [];
-  const lastMs = Date.parse(`${year}-${month}-${day}T${time.join(':')}Z`) || 0;
+  const lastMs = rotatedAtMs(parts.at(-1) ?? '') ?? 0;
   return rotatedName(path, Math.max(nowMs, lastMs + 1000));
 }
 

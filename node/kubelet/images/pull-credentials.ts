@@ -1,4 +1,5 @@
 /** Finds the credentials for an image in a pod's pull secrets, by the rules of Docker's configuration file. */
+import { compareText } from '../../../api/meta/go-text.ts';
 import { decodeShape, type Decoded, type Shape } from '../../../base/json-shape.ts';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import type { AuthConfig } from '../../cri/types.ts';
@@ -110,9 +111,7 @@ export function credentialsFor(image: string, secrets: readonly Secret[]): AuthC
     Object.entries(loginsOf(secret)).map(([server, login]) => ({ key: keyOf(server), login })),
   );
   const repository = repositoryOf(image);
-  const found = logins
-    .filter(({ key }) => isFor(key, repository))
-    .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0));
+  const found = logins.filter(({ key }) => isFor(key, repository)).sort((a, b) => compareText(b.key, a.key));
   const isDockerHub = repository.startsWith('docker.io/');
   const all = found.length > 0 || !isDockerHub ? found : logins.filter(({ key }) => key === 'index.docker.io');
   return all.map(({ login }) => authOf(login));

@@ -1,11 +1,12 @@
 import { parseTime } from '../../../api/meta/time.ts';
-import { containerNamed, allContainerStatuses } from '../../../api/pods/containers.ts';
+import { containerNamed } from '../../../api/pods/containers.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import { podCgroupPath } from '../cgroups/cgroup-names.ts';
 import type { Machine } from '../node/machine.ts';
 import { resourcesOf } from '../containers/security-context.ts';
+import { containerStatusOf, runtimeIdOf } from '../server/log-container.ts';
 import type { ContainerStats, FsStats, InterfaceStats, PodStats, Summary } from '../stats/summary-types.ts';
 
 interface Row {
@@ -17,19 +18,14 @@ interface Row {
 }
 
 const msOf = (time: string): number => parseTime(time).seconds * 1000;
-const idAfterScheme = /^[^:]*:\/\//;
-
-function statusOf(pod: Pod, name: string): { image: string; id: string } {
-  const found = allContainerStatuses(pod).find((each) => each.name === name);
-  return { image: found?.image ?? '', id: (found?.containerID ?? '').replace(idAfterScheme, '') };
-}
 
 function rowsOfPod(stats: PodStats, pod: Pod | undefined): Row[] {
   const { name, namespace } = stats.podRef;
   const cgroup = pod ? podCgroupPath(pod) : '';
   const own = { container: '', id: cgroup, image: '', name: '', namespace, pod: name };
   const containers = stats.containers.map((container): Row => {
-    const { image, id } = pod ? statusOf(pod, container.name) : { image: '', id: '' };
+    const { image = '', containerID } = containerStatusOf(pod ?? {}, container.name) ?? {};
+    const id = containerID ? runtimeIdOf(containerID) : '';
     const spec = pod && containerNamed(pod, container.name);
     return {
       labels: { container: container.name, id: `${cgroup}/${id}`, image, name: id, namespace, pod: name },

@@ -1,19 +1,15 @@
-import { parseTime } from '../../../api/meta/time.ts';
+import { timeMsOf } from '../../../api/meta/time.ts';
 import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import type { Summary } from '../stats/summary-types.ts';
 
 type Sample = readonly [labels: Labels, value: number, measuredMs?: number];
 type Measured = { readonly time: string } | undefined;
 
-const msOf = (time: string): number => {
-  const { seconds, nanos } = parseTime(time);
-  return seconds * 1000 + Math.round(nanos / 1e6);
-};
 const nanosecondsPerSecond = 1e9;
 
 /** Returns no sample for an unmeasured value. */
 const sampleOf = (labels: Labels, source: Measured, value: number | undefined): Sample[] =>
-  source === undefined || value === undefined ? [] : [[labels, value, msOf(source.time)]];
+  source === undefined || value === undefined ? [] : [[labels, value, timeMsOf(source.time)]];
 const seconds = (nanoseconds: number | undefined): number | undefined =>
   nanoseconds === undefined ? undefined : nanoseconds / nanosecondsPerSecond;
 
@@ -50,7 +46,7 @@ export function resourceMetrics(summary: Summary | undefined): string {
       return { labels, startTime: container.startTime, stats: container };
     }),
   );
-  const starts = containers.map(({ labels, startTime }): Sample => [labels, msOf(startTime) / 1000]);
+  const starts = containers.map(({ labels, startTime }): Sample => [labels, timeMsOf(startTime) / 1000]);
   const cpu = 'Cumulative CPU time in core-seconds';
   const memory = 'Working set in bytes';
   const swap = 'Swap in bytes';

@@ -1,3 +1,4 @@
+import { addToGroup } from '../../../base/grouped.ts';
 import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { Metric } from '../../cri/stats-types.ts';
@@ -19,10 +20,7 @@ export async function runtimeMetrics(cri: Pick<CriClient, 'call'>, known: Readon
   const byName = new Map<string, Metric[]>();
   for (const { metrics, containerMetrics } of podMetrics) {
     for (const each of [...metrics, ...containerMetrics.flatMap((container) => container.metrics)]) {
-      if (known.has(each.name)) continue;
-      const samples = byName.get(each.name) ?? [];
-      samples.push(each);
-      byName.set(each.name, samples);
+      if (!known.has(each.name)) addToGroup(byName, each.name, each);
     }
   }
   return descriptors

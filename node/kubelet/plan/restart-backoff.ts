@@ -45,9 +45,3 @@ export function nextRetry(last: Retry | undefined, firstMs: number, nowMs: numbe
   const delayMs = last?.delayMs === undefined ? firstMs : Math.min(retryMsMax, Math.round(last.delayMs * 1.1));
   return { retryAtMs: nowMs + delayMs, delayMs };
 }
-
-/** Rounds a duration to seconds, and formats it as Go does: `10s`, `2m40s`, `5m0s`. */
-export function durationText(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
-}

@@ -1,4 +1,5 @@
 import { connect } from 'node:net';
+import { simulationOf } from '../../../api/pods/simulation.ts';
 import type { Container, HTTPGetAction, Pod, Probe } from '../../../api/types/core-v1.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { limitTime, startTimeout } from '../../../base/time/timeout.ts';
@@ -97,8 +98,6 @@ const scriptedAs: Record<ProbeKind, string> = { startup: 'started', liveness: 'l
  * `kuorum.dev/simulate` says `ready=false`, `live=false` or `started=false`.
  */
 const simulatedProbeRunner: ProbeRunner = (_probe, { pod, container }, kind) => {
-  const annotations = pod.metadata?.annotations ?? {};
-  const script = annotations[`kuorum.dev/simulate.${container.name}`] ?? annotations['kuorum.dev/simulate'] ?? '';
-  const fails = script.split(/[\s,]+/).includes(`${scriptedAs[kind]}=false`);
+  const fails = simulationOf(pod.metadata?.annotations ?? {}, container.name)[scriptedAs[kind]] === 'false';
   return Promise.resolve(fails ? failure(`simulated: ${scriptedAs[kind]}=false`) : ok);
 };

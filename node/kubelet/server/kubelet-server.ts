@@ -1,6 +1,7 @@
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
@@ -100,15 +101,8 @@ export class KubeletServer {
 
   async listen(): Promise<void> {
     const { address = '127.0.0.1', port } = this.#options;
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, address, () => {
-        this.#server.off('error', reject);
-        resolve();
-      });
-    });
-    const bound = this.#server.address();
-    this.#port = typeof bound === 'object' && bound !== null ? bound.port : port;
+    await once(this.#server.listen(port, address), 'listening');
+    this.#port = (this.#server.address() as AddressInfo).port;
     this.followCertificate();
   }
 

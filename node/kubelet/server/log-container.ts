@@ -1,7 +1,7 @@
 import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 
-const statusOf = (pod: Pod, name: string): ContainerStatus | undefined =>
+export const containerStatusOf = (pod: Pod, name: string): ContainerStatus | undefined =>
   allContainerStatuses(pod).find((each) => each.name === name);
 
 const pullMessages: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ export const runtimeIdOf = (containerId: string): string => containerId.slice(co
  */
 export function logContainerId(pod: Pod, name: string, previous: boolean): string {
   const inPod = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata?.name ?? '')}`;
-  const status = statusOf(pod, name);
+  const status = containerStatusOf(pod, name);
   if (status === undefined) throw new Error(`${inPod} is not available`);
   const last = status.lastState?.terminated;
   const { waiting, running, terminated } = status.state ?? {};

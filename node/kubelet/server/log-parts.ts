@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
-import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
+import { compressed, partsOf, rotatedAtMs } from '../housekeeping/log-rotation.ts';
 import { LineSplitter, type LogFile } from './log-file.ts';
 
 /** Returns the full paths of a log's parts (the files that log rotation has left), oldest first. */
@@ -85,13 +85,6 @@ export async function partsOfTail(
   return { parts: older.slice(first), skip: Math.max(0, -missing) };
 }
 
-/** Returns the parts with lines after `sinceMs`. Each part's name has the time when it was rotated. */
+/** Returns the parts that may have lines after `sinceMs`. It adds a second, because their names round the time down. */
 export const partsSince = (parts: readonly string[], sinceMs: number): string[] =>
-  parts.filter((part) => {
-    const [, date, time] = /\.(\d{8})-(\d{6})$/.exec(identityOf(part)) ?? [];
-    if (date === undefined || time === undefined) return true;
-    const day = date.replace(/(....)(..)/, '$1-$2-');
-    const clock = time.replace(/(..)(..)/, '$1:$2:');
-    // add a second, because the time in the name is rounded down
-    return Date.parse(`${day}T${clock}Z`) + 1000 >= sinceMs;
-  });
+  parts.filter((part) => (rotatedAtMs(part) ?? Infinity) + 1000 >= sinceMs);

@@ -1,6 +1,7 @@
 /** Holds an inhibitor lock: after systemd-logind announces a shutdown, it waits until the lock is released. */
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { objectIn } from '../../../base/json-object.ts';
 import type { Log } from '../../../base/log.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { NodeShutdown } from './node-shutdown.ts';
@@ -13,12 +14,8 @@ const match = "type='signal',interface='org.freedesktop.login1.Manager',member='
 
 /** Parses a line of `busctl --json=short monitor`: true if a shutdown begins, and false if it is cancelled. */
 function shutdownSignalIn(line: string): boolean | undefined {
-  try {
-    const { member, payload } = JSON.parse(line) as { member?: string; payload?: { data?: unknown[] } };
-    return member === 'PrepareForShutdown' ? payload?.data?.[0] === true : undefined;
-  } catch {
-    return undefined; // busctl also prints other lines
-  }
+  const { member, payload } = (objectIn(line) ?? {}) as { member?: string; payload?: { data?: unknown[] } };
+  return member === 'PrepareForShutdown' ? payload?.data?.[0] === true : undefined;
 }
 
 /** Starts one of systemd's programs, and warns if it fails to start or ends by itself. */

@@ -11,13 +11,14 @@ import type {
   VolumeMountStatus,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
+import { goDurationText } from '../../../base/time/go-duration.ts';
 import { containerState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { hasCompleted, restartsAfter } from '../plan/plan.ts';
 import type { PodRecord, ProbeResults } from '../plan/pod-record.ts';
 import { resourcesNow } from '../plan/resize.ts';
-import { backoffLeftMs, durationText } from '../plan/restart-backoff.ts';
+import { backoffLeftMs } from '../plan/restart-backoff.ts';
 import { currentRound, newestOfRound, roundOf } from '../plan/restart-round.ts';
 
 export interface StatusInput {
@@ -84,7 +85,7 @@ function crashLoop(input: StatusInput, container: Container, found: ObservedCont
   return {
     waiting: {
       reason: 'CrashLoopBackOff',
-      message: `back-off ${durationText(entry.delayMs)} restarting failed ${what}`,
+      message: `back-off ${goDurationText(entry.delayMs)} restarting failed ${what}`,
     },
   };
 }
