@@ -1,3 +1,4 @@
+import { Counts } from '../../../base/metrics/metrics-text.ts';
 import { capitalized } from '../../../base/text/capitalized.ts';
 import type { PodStatus } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -9,16 +10,6 @@ import type { ProbeOutcome } from '../probes/probe-outcome.ts';
 export interface OperationCounts {
   errors: number;
   readonly durations: DurationHistogram;
-}
-
-interface Counted {
-  readonly labels: Readonly<Record<string, string>>;
-  count: number;
-}
-
-function countIn(counts: Map<string, Counted>, labels: Counted['labels']): void {
-  const key = Object.values(labels).join('/');
-  counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 });
 }
 
 const containerTypes = [
@@ -41,8 +32,8 @@ const probeResult = ({ success, isError }: ProbeOutcome): string =>
 export class KubeletActivity {
   readonly operations = new Map<string, OperationCounts>();
   /** the probe counters of each pod, by its UID. The pod's worker deletes them when it cleans up after the pod */
-  readonly probes = new Map<string, Map<string, Counted>>();
-  readonly terminations = new Map<string, Counted>();
+  readonly probes = new Map<string, Counts>();
+  readonly terminations = new Counts();
   /** how long each relist (a listing of all pods in the runtime) takes, and the intervals between relists */
   readonly relists = new DurationHistogram();
   readonly relistIntervals = new DurationHistogram();
@@ -52,7 +43,7 @@ export class KubeletActivity {
   readonly podStarts = new DurationHistogram();
   #relistedMs: number | undefined;
   /** the number of evictions for each eviction signal, such as `memory.available` */
-  readonly evictions = new Map<string, number>();
+  readonly evictions = new Counts();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -67,7 +58,7 @@ export class KubeletActivity {
   }
 
   evicted(signal: string): void {
-    this.evictions.set(signal, (this.evictions.get(signal) ?? 0) + 1);
+    this.evictions.add({ eviction_signal: signal });
   }
 
   /** Counts the containers that are terminated in the pod's new status but not in its previous status. */
@@ -76,7 +67,7 @@ export class KubeletActivity {
       for (const { name, state } of now[field] ?? []) {
         if (!state?.terminated || before?.[field]?.find((each) => each.name === name)?.state?.terminated) continue;
         const { exitCode, reason = '' } = state.terminated;
-        countIn(this.terminations, { container_type: type, exit_code: String(exitCode), reason });
+        this.terminations.add({ container_type: type, exit_code: String(exitCode), reason });
       }
     }
   }
@@ -115,18 +106,17 @@ export class KubeletActivity {
     return async (probe, target, kind) => {
       const { name = '', namespace = '', uid = '' } = target.pod.metadata ?? {};
       // look up the counters before the probe runs, so that a slow probe cannot recreate those of a removed pod
-      const counts = this.probes.get(uid) ?? new Map<string, Counted>();
+      const counts = this.probes.get(uid) ?? new Counts();
       this.probes.set(uid, counts);
       const outcome = await run(probe, target, kind);
-      const labels = {
+      counts.add({
         container: target.container.name,
         namespace,
         pod: name,
         pod_uid: uid,
         probe_type: capitalized(kind),
         result: probeResult(outcome),
-      };
-      countIn(counts, labels);
+      });
       return outcome;
     };
   }

@@ -83,17 +83,12 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
     metric('kubelet_running_containers', 'gauge', 'Containers by their state.', [
       [{ container_state: 'running' }, containers],
     ]),
-    metric(
-      'kubelet_evictions',
-      'counter',
-      'Evicted pods, by eviction signal.',
-      [...activity.evictions].map(([signal, count]) => [{ eviction_signal: signal }, count] as const),
-    ),
+    metric('kubelet_evictions', 'counter', 'Evicted pods, by eviction signal.', activity.evictions.samples),
     metric(
       'kubelet_terminated_containers_total',
       'counter',
       'Containers that have ended.',
-      [...activity.terminations.values()].map(({ labels, count }) => [labels, count] as const),
+      activity.terminations.samples,
     ),
     operationsText(activity),
     histogram('kubelet_pleg_relist_duration_seconds', 'Duration of relisting all pods.', activity.relists),
@@ -116,5 +111,5 @@ export const probeMetrics = ({ probes }: KubeletActivity): string =>
     'prober_probe_total',
     'counter',
     'Cumulative number of a liveness, readiness or startup probe for a container by result.',
-    [...probes.values()].flatMap((pod) => [...pod.values()].map(({ labels, count }) => [labels, count] as const)),
+    [...probes.values()].flatMap((pod) => pod.samples),
   );
