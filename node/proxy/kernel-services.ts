@@ -2,6 +2,7 @@ import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { familyOf } from '../../base/net/ip-block.ts';
 import { keyOf } from '../../client/types.ts';
 import { serviceFrame } from './nftables/base-rules.ts';
 import type { Family } from './endpoint-places.ts';
@@ -48,7 +49,7 @@ export class KernelServices implements ServiceBackend {
     const { families, podCidrs, nodePortAddresses, machineRange, masqueradesAll, run, log } = options;
     this.#run = run;
     this.#log = log;
-    const isOf = (family: Family) => (cidr: string) => cidr.includes(':') === (family === 'IPv6');
+    const isOf = (family: Family) => (cidr: string) => familyOf(cidr) === family;
     this.#tables = new Map(
       families.map((family) => {
         const own = {

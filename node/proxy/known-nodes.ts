@@ -1,20 +1,13 @@
-import { masked, parseCidr, parseIp } from '../../api/meta/ip.ts';
 import { podRangesOf } from '../../api/pods/pod-ranges.ts';
 import type { Node } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
+import { IpBlock } from '../../base/net/ip-block.ts';
 import { halvesOf } from '../cri/pod-addresses.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 
 export const zoneOf = (node: Node | undefined): string => node?.metadata?.labels?.[zoneLabel] ?? '';
-
-function contains(cidr: string, address: string): boolean {
-  const range = parseCidr(cidr);
-  const ip = parseIp(address);
-  if (range === undefined || ip === undefined || range.ip.length !== ip.length) return false;
-  return masked(ip, range.bits).join() === masked(range.ip, range.bits).join();
-}
 
 /**
  * True for our own runtime, which gives simulated pods addresses in the upper half of the node's pod CIDR. With other
@@ -29,7 +22,7 @@ export function isSimulatedOn(node: Node | undefined, { addresses, targetRef }: 
   if (isOfSimulatedRuntime(version)) return true;
   const isSimulatedIn = (cidr: string): boolean => {
     const [real, simulated] = halvesOf(cidr);
-    return real !== simulated && contains(simulated, addresses[0] ?? '');
+    return real !== simulated && IpBlock.parse(simulated)?.offsetOf(addresses[0] ?? '') !== undefined;
   };
   return isOwnRuntime(version) && podRangesOf(node).some(isSimulatedIn);
 }

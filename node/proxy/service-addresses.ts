@@ -1,9 +1,10 @@
-import { ipFamily } from '../../api/meta/ip.ts';
+import { cidrFamily, ipFamily } from '../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../api/types/core-v1.ts';
 import { movedPortOf } from '../../api/extensions/moved-port.ts';
 import type { Family } from './endpoint-places.ts';
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name';
+const affinitySecondsDefault = 10_800;
 
 /** False if another proxy serves the Service, or if the Service needs only DNS (it is headless or an ExternalName). */
 export const isProxied = ({ metadata, spec }: Service): boolean =>
@@ -48,3 +49,13 @@ export function addressesOf({ spec, status }: Service, family: Family): ServiceA
     balancers: spec?.type === 'LoadBalancer' ? own(ingress.map(({ ip }) => ip)) : [],
   };
 }
+
+/** Returns the Service's `loadBalancerSourceRanges` of one IP family. The API allows spaces around them. */
+export const sourceRangesOf = ({ spec }: Service, family: Family): string[] =>
+  (spec?.loadBalancerSourceRanges ?? []).map((range) => range.trim()).filter((range) => cidrFamily(range) === family);
+
+/** Returns how long a client stays with its endpoint. Undefined without session affinity. */
+export const affinitySecondsOf = ({ spec }: Service): number | undefined =>
+  spec?.sessionAffinity === 'ClientIP'
+    ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault)
+    : undefined;

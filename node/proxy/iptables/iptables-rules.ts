@@ -1,15 +1,17 @@
 /** Computes the rules of all Services on one node in the syntax of iptables, for machines without nft. */
-import { ipFamily } from '../../../api/meta/ip.ts';
+import { cidrFamily } from '../../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { keyOf } from '../../../client/types.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type EndpointPlace, type Family } from '../endpoint-places.ts';
 import { hashOf, zoneFor } from '../flow-slots.ts';
+import { deadPort } from '../nftables/base-rules.ts';
 import { shortChain, type IptablesFrame, type IptablesRules, type TableName } from './iptables-script.ts';
 import { masqueradeMark } from '../nftables/rule-part.ts';
-import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
+import { addressesOf, affinitySecondsOf, isProxied, machinePorts, sourceRangesOf } from '../service-addresses.ts';
 import type { ProxyView } from '../nftables/service-rules.ts';
 
 const chainPrefix = 'KUORUM-SVC';
@@ -40,11 +42,8 @@ export interface IptablesOptions {
 
 /** Services are spread over this many chains by hash, so that a change rewrites only one small chain per table. */
 const bucketsCount = 64;
-const affinitySecondsDefault = 10_800;
 /** Sends a TCP reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
 const refuseTcp = 'REJECT --reject-with tcp-reset';
-/** No process listens on this port, so the kernel refuses connections to it. */
-const deadPort = 1;
 const setMark = `-j MARK --set-xmark ${masqueradeMark}/${masqueradeMark}`;
 
 const chainOf = (id: string): string => shortChain(chainPrefix, id);
@@ -80,10 +79,7 @@ class RuleWriter {
 
   /** Adds a rule to a bucket's chain, which packets reach from the table's top-level chain. */
   addToBucket(table: TableName, destination: Destination, bucket: number, rule: string): void {
-    const name = `${table} ${destination} ${bucket}`;
-    const rules = this.#buckets.get(name) ?? [];
-    this.#buckets.set(name, rules);
-    rules.push(rule);
+    addToGroup(this.#buckets, `${table} ${destination} ${bucket}`, rule);
   }
 
   /** Masquerades connections from a pod to itself, so that replies pass through this node. */
@@ -95,7 +91,7 @@ class RuleWriter {
   #ownPorts(): string[] {
     const { family, nodePortAddresses = [], view } = this.#options;
     const local = '-m addrtype --dst-type LOCAL';
-    const ranges = nodePortAddresses.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === family);
+    const ranges = nodePortAddresses.filter((cidr) => cidrFamily(cidr) === family);
     const own =
       ranges.length > 0
         ? ranges.map((range) => `-d ${range} ${local}`)
@@ -224,10 +220,9 @@ class PortRules {
     if (places.length === 0) return undefined;
     const name = chainOf(`${policy}/${this.#id}`);
     if (this.#writer.has(name)) return name;
-    const { sessionAffinity, sessionAffinityConfig } = this.#service.spec ?? {};
-    const isAffine = sessionAffinity === 'ClientIP';
+    const seconds = affinitySecondsOf(this.#service);
+    const isAffine = seconds !== undefined;
     const chains = places.map((place) => chainOf(`${this.#id}/${targetOf(place)}`));
-    const seconds = sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault;
     const known = chains.map((chain) => `-m recent --name ${chain} --rcheck --seconds ${seconds} --reap -j ${chain}`);
     const spread = places.map((place, i) => {
       const left = places.length - i;
@@ -258,7 +253,7 @@ class PortRules {
     if (cluster === undefined && local === undefined) return undefined;
     const name = chainOf(`external/${this.#id}`);
     const { family, view } = this.#options;
-    const pods = view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === family);
+    const pods = view.podCidrs.filter((cidr) => cidrFamily(cidr) === family);
     const fromHere = '-m addrtype --src-type LOCAL';
     const inside =
       cluster === undefined
@@ -271,9 +266,7 @@ class PortRules {
 
   /** Drops connections to the load balancer's addresses from sources outside `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
-    const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
-      .map((range) => range.trim())
-      .filter((range) => ipFamily(range.split('/')[0] ?? '') === this.#options.family);
+    const ranges = sourceRangesOf(this.#service, this.#options.family);
     if (ranges.length === 0 || balancers.length === 0) return;
     const name = chainOf(`guard/${this.#id}`);
     this.#writer.chain('mangle', name, [...ranges.map((range) => `-s ${range} -j RETURN`), '-j DROP']);
@@ -290,7 +283,7 @@ export function iptablesRules(
   options: IptablesOptions,
 ): IptablesRules {
   const writer = new RuleWriter(options);
-  const pods = options.view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === options.family);
+  const pods = options.view.podCidrs.filter((cidr) => cidrFamily(cidr) === options.family);
   // replies to clients outside the cluster must return through this node
   const inside = options.masqueradesAll === true ? [] : pods.map((cidr) => `-s ${cidr} -j RETURN`);
   const outside = [...inside, '-m addrtype --src-type LOCAL -j RETURN', setMark];

@@ -3,7 +3,7 @@
  * Service's chain.
  */
 import type { Family } from '../endpoint-places.ts';
-import { familyKeywords, masqueradeMark } from './rule-part.ts';
+import { familyKeywords, markForMasquerade, masqueradeMark } from './rule-part.ts';
 import type { TableFrame } from './rule-table.ts';
 
 export interface BaseOptions {
@@ -39,7 +39,7 @@ function containers(address: string): Record<string, string> {
  * Connections to `machineRange` that match no Service are redirected to this port, on which no process listens. That is
  * how they are refused, because the kernel cannot refuse them at their original loopback address.
  */
-const deadPort = 1;
+export const deadPort = 1;
 
 function baseRules(table: string, options: BaseOptions): string[] {
   const { family, podCidrs, nodePortAddresses = [], machineRange, masqueradesAll } = options;
@@ -57,10 +57,7 @@ function baseRules(table: string, options: BaseOptions): string[] {
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
     // mark connections from outside the cluster for masquerading, so that the replies return through this node
     services: [
-      ...outside.map(
-        (match) =>
-          `${ip} daddr @cluster-ips ${match} fib saddr type != local meta mark set meta mark or ${masqueradeMark}`,
-      ),
+      ...outside.map((match) => `${ip} daddr @cluster-ips ${match} fib saddr type != local ${markForMasquerade}`),
       `${ip} daddr . ${port} vmap @service-ips`,
       `${own} ${port} vmap @node-ports`,
       ...onMachine(`${port} vmap @node-ports`, `meta l4proto { tcp, udp } redirect to :${deadPort}`),

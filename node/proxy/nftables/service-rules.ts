@@ -1,10 +1,10 @@
 /** Computes the rules of one Service on one node from the Service, its EndpointSlices and the node. */
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
-import { ipFamily } from '../../../api/meta/ip.ts';
+import { cidrFamily } from '../../../api/meta/ip.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type Family, type NodeView } from '../endpoint-places.ts';
-import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
+import { addressesOf, affinitySecondsOf, isProxied, machinePorts, sourceRangesOf } from '../service-addresses.ts';
 import { poolRules } from './pool-rules.ts';
 import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts';
 
@@ -22,7 +22,6 @@ export interface ProxyView extends NodeView {
   readonly hasHashes?: boolean;
 }
 
-const affinitySecondsDefault = 10_800;
 type Protocol = 'tcp' | 'udp' | 'sctp';
 const chainNameMax = 80;
 
@@ -87,10 +86,9 @@ class PortRules {
       if (nodePort) this.#routeNodePort(nodePort, destination);
       this.#guard(balancers);
     }
-    for (const { ip, isLocal } of this.#chosen.cluster) {
+    for (const { ip, isLocal } of [...this.#chosen.cluster, ...this.#chosen.local]) {
       if (isLocal) this.#elements.push(['hairpins', `${ip} . ${ip}`, '']);
     }
-    for (const { ip } of this.#chosen.local) this.#elements.push(['hairpins', `${ip} . ${ip}`, '']);
     return { chains: this.#chains, sets: this.#sets, elements: this.#elements };
   }
 
@@ -104,11 +102,7 @@ class PortRules {
     if (places.length === 0) return undefined;
     const id = `${policy}/${this.#id}`;
     if (this.#chains[id] !== undefined) return id;
-    const { sessionAffinity, sessionAffinityConfig } = this.#service.spec ?? {};
-    const affinitySeconds =
-      sessionAffinity === 'ClientIP'
-        ? (sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault)
-        : undefined;
+    const affinitySeconds = affinitySecondsOf(this.#service);
     const followsFlows = this.#followsFlows;
     const pool = { id, portId: this.#id, protocol: this.#protocol, places, affinitySeconds, followsFlows };
     const { chains, sets } = poolRules(pool, this.#family);
@@ -165,7 +159,7 @@ class PortRules {
   }
 
   #ownPods(): string[] {
-    return this.#view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === this.#family);
+    return this.#view.podCidrs.filter((cidr) => cidrFamily(cidr) === this.#family);
   }
 
   #entry(rules: readonly string[], zones: readonly string[]): string {
@@ -203,9 +197,7 @@ class PortRules {
 
   /** Drops packets to the load balancer's addresses unless their source is in `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
-    const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
-      .map((range) => range.trim())
-      .filter((range) => ipFamily(range.split('/')[0] ?? '') === this.#family);
+    const ranges = sourceRangesOf(this.#service, this.#family);
     if (ranges.length === 0 || balancers.length === 0) return;
     const id = `guard/${this.#id}`;
     const { ip } = familyKeywords[this.#family];

@@ -7,6 +7,7 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { ipFamily } from '../../../api/meta/ip.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
+import { targetText } from '../../../base/net/connect-target.ts';
 import type { Family } from '../endpoint-places.ts';
 import { zoneFor } from '../flow-slots.ts';
 import { addressOf, type PolicyView } from './policy-allowances.ts';
@@ -43,7 +44,7 @@ export function hostPortRoutes(
       // for a pod without IPv6, the runtime's socket at `::` accepts IPv4 clients
       const isAny = hostIP === '' || hostIP === anyAddress || (hostIP === '::' && !addressOf(pod, 'IPv6'));
       if (!hostPort || !(isAny || isAddressOf(hostIP, family))) return [];
-      const target = `${family === 'IPv4' ? podIp : `[${podIp}]`}:${containerPort}`;
+      const target = targetText({ host: podIp, port: containerPort });
       return {
         protocol: protocol.toLowerCase(),
         hostIp: isAny ? undefined : hostIP,

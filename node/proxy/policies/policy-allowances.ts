@@ -2,7 +2,7 @@
  * Finds out which traffic NetworkPolicies allow:
  * https://kubernetes.io/docs/concepts/services-networking/network-policies/
  */
-import { ipFamily } from '../../../api/meta/ip.ts';
+import { cidrFamily, ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
@@ -182,7 +182,7 @@ class PolicyReader {
 
   #peers(peers: readonly NetworkPolicyPeer[], pods: readonly Pod[]): AllowedPeers {
     const blocks = peers.flatMap(({ ipBlock }) =>
-      ipBlock !== undefined && ipFamily(ipBlock.cidr.split('/')[0] ?? '') === this.#view.family
+      ipBlock !== undefined && cidrFamily(ipBlock.cidr) === this.#view.family
         ? [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }]
         : [],
     );
