@@ -5,13 +5,13 @@ import { connect, isIPv6 } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
 import { limitTime } from '../../base/time/timeout.ts';
-import { failureOf, framed, idOf, isTruncated, messageReader, withId } from './dns-message.ts';
+import { failureOf, framed, headerBytes, idOf, isTruncated, messageReader, withId } from './dns-message.ts';
 import { parseResolvConf } from '../../base/net/resolv-conf.ts';
+import { dnsPort } from './dns-server.ts';
 
 const timeoutMs = 2500;
 const rounds = 2;
 const serversMax = 3;
-const dnsPort = 53;
 /** SERVFAIL, NOTIMP and REFUSED. As in libc, these make the resolver try the next server. */
 const tryNextCodes: ReadonlySet<number> = new Set([2, 4, 5]);
 
@@ -29,7 +29,7 @@ const byUdp: Ask = (query, server) =>
     const cancel = systemClock.after(timeoutMs, () => fail(new Error(`${server} does not answer`)));
     socket.once('error', fail);
     socket.on('message', (answer) => {
-      if (answer.length >= 12 && idOf(answer) === idOf(query)) end(() => resolve(answer));
+      if (answer.length >= headerBytes && idOf(answer) === idOf(query)) end(() => resolve(answer));
     });
     // with a connected socket, the kernel drops datagrams of other senders and reports a closed port
     socket.once('connect', () => socket.send(query));

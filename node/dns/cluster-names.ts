@@ -26,6 +26,8 @@ export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
  */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
+/** The label that names the Service of an EndpointSlice. */
+export const serviceLabel = 'kubernetes.io/service-name';
 const version = '1.1.0';
 /** How long clients may cache a record, in seconds. */
 export const ttl = 5;
@@ -163,7 +165,7 @@ function reverseNames(asked: string, address: string, domain: string, source: Na
   const service = source.serviceAt(address)?.metadata;
   if (service !== undefined) return [pointer(nameIn(service.namespace, service.name))];
   const names = source.slicesAt(address).flatMap((slice) => {
-    const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.['kubernetes.io/service-name']);
+    const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.[serviceLabel]);
     return readyEndpointsOf([slice]).flatMap((entry) => (entry.address === address ? [`${entry.host}.${own}`] : []));
   });
   // clients take the first name, so a pod's own host name comes before one derived from its address

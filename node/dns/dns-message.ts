@@ -10,7 +10,7 @@ const datagramBytesMax = 65_507;
 export const messageBytesMax = 65_535;
 const nameBytesMax = 255;
 const labelBytesMax = 63;
-const flagTruncated = 0x02;
+export const flagTruncated = 0x02;
 const flagIsAnswer = 0x80;
 const codeServerFailure = 2;
 

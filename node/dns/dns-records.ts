@@ -5,7 +5,7 @@
  *     [web.shop.svc.cluster.local]         2 bytes instead of 28
  *     db-0.[web.shop.svc.cluster.local]    7 bytes instead of 33
  */
-import { emptyAnswer, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
+import { emptyAnswer, flagTruncated, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
 
 interface PlacedRecord {
   readonly start: number;
@@ -17,7 +17,6 @@ interface PlacedRecord {
 const typeSrv = 33;
 const pointerBits = 0xc0;
 const pointerBytes = 2;
-const flagTruncated = 0x02;
 /** The size of a record's fixed fields: type, class, TTL and data length. */
 const fixedBytes = 10;
 /** The largest offset that a compression pointer can refer to, because it has 14 bits. */

@@ -2,33 +2,25 @@ import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Log } from '../../base/log.ts';
 import { systemClock } from '../../base/clock.ts';
+import { memoized } from '../../base/memoized.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
-import { clusterIps, type NameSource } from './cluster-names.ts';
+import { clusterIps, serviceLabel, type NameSource } from './cluster-names.ts';
 
-const serviceLabel = 'kubernetes.io/service-name';
 const byService = 'service';
 const byAddress = 'address';
 /** How long a query waits for the names to load. It is less than the 5 s after which resolvers retry. */
 const readyWithinMs = 3000;
 
 const sharedMax = 1000;
-const sharedValues = new Map<string, unknown>();
+const parseOnce = memoized(sharedMax, (text: string): unknown => JSON.parse(text));
 
 /**
  * Interns a value: equal values get the same object. That saves memory, because many Services have the same ports and
  * status.
  */
-function shared<T>(value: T): T {
-  const text = JSON.stringify(value);
-  if (text === undefined) return value;
-  const known = sharedValues.get(text) as T | undefined;
-  if (known !== undefined) return known;
-  if (sharedValues.size >= sharedMax) sharedValues.clear();
-  sharedValues.set(text, value);
-  return value;
-}
+const shared = <T>(value: T): T => (value === undefined ? value : (parseOnce(JSON.stringify(value)) as T));
 
 /**
  * Fields of Services that are dropped to save memory. They are needed neither for DNS nor for opening Service ports on
