@@ -1,15 +1,13 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readFile, readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { promisify } from 'node:util';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { removeFolder } from '../../base/files/remove-folder.ts';
 import { objectIn } from '../../base/json-object.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
-import type { AsRoot } from '../namespaces/as-root-of-user.ts';
+import { runCommand, type AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
 import { type LayerRules, type LowerLink, fileBytesMin } from './layer-entries.ts';
@@ -18,8 +16,6 @@ import { isHeld, withLease } from './lease.ts';
 import { copiesIdsOf, copyOriginals } from './lower-links.ts';
 import { saveUndeclared, undeclaredFileOf, undeclaredIn } from './undeclared-folders.ts';
 import { unpackLayer } from './unpack.ts';
-
-const run = promisify(execFile);
 
 /** Makes a folder and its subfolders writable, because only root can delete files in a read-only folder. */
 async function makeWritable(folder: string): Promise<void> {
@@ -35,8 +31,7 @@ async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<v
   } catch {
     if (asRoot !== undefined) {
       // some files belong to the user's subordinate UIDs, so delete them as root of a user namespace
-      const [program = '', ...args] = asRoot(['rm', '-rf', '--', folder]);
-      await run(program, args);
+      await runCommand(asRoot(['rm', '-rf', '--', folder]));
       return;
     }
     await makeWritable(folder);
@@ -235,7 +230,7 @@ export class LayerStore {
       await writeFile(join(temporary, 'layer.json'), JSON.stringify(facts));
       await saveUndeclared(files, undeclared);
       // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
-      await run('sync', ['-f', files]);
+      await runCommand(['sync', '-f', files]);
       const final = join(this.#folder, name);
       await rename(temporary, final).catch(async (error: NodeJS.ErrnoException) => {
         // the error is harmless if another process has finished the same layer first

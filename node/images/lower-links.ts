@@ -7,16 +7,13 @@
  *     upper    (bin/ls → bin/busybox in layer.json)
  *     lower    bin/busybox
  */
-import { execFile } from 'node:child_process';
 import type { Stats } from 'node:fs';
 import { chmod, lstat, mkdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../namespaces/as-root-of-user.ts';
 import { digestOf } from './digest.ts';
 import { ImageError } from './image-error.ts';
 import { linksMax, parentsOf, type LayerRules, type LowerLink } from './layer-entries.ts';
-
-const run = promisify(execFile);
 
 /** Returns, for each layer, the id that a `copies` layer above it would have, whether or not it needs one. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
@@ -99,8 +96,7 @@ export async function copyOriginals(
     if (sizeBytes > unpackedBytesMax)
       throw new ImageError('too-large', `the layer unpacks to more than ${unpackedBytesMax} bytes (at ${path})`);
     const command = copy === undefined ? ['cp', '-a', '--', found.path] : ['ln', '-P', '--', copy];
-    const [program = '', ...args] = asRoot([...command, join(folder, path)]);
-    await run(program, args);
+    await runCommand(asRoot([...command, join(folder, path)]));
     copies.set(found.path, copy ?? join(folder, path));
   }
   return { sizeBytes, undeclared };

@@ -1,14 +1,14 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ociRuntimePaths } from '../../base/system/programs.ts';
-import { containerOfMachine } from './container-of-machine.ts';
-import { machineEntries } from './launchers.ts';
+import { writeMachineBundle } from './launchers.ts';
 import { idMap, ownIds, type OwnIds } from './subordinate-ids.ts';
 
-const run = promisify(execFile);
+/** Runs a program with its arguments, such as a command that `AsRoot` has wrapped. */
+export const runCommand = ([program = '', ...args]: readonly string[]) => promisify(execFile)(program, args);
 
 /** Wraps a command, so that it runs as root of a user namespace, with the same files and standard streams. */
 export type AsRoot = (command: readonly string[]) => readonly string[];
@@ -36,13 +36,7 @@ const byOciRuntime =
   (program: string): AsRoot =>
   (command) => {
     const bundle = mkdtempSync(join(tmpdir(), 'kuorum-as-root-'));
-    mkdirSync(join(bundle, 'rootfs'));
-    const { config, links } = containerOfMachine(machineEntries(), ownIds(), '/');
-    for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
-    writeFileSync(
-      join(bundle, 'config.json'),
-      JSON.stringify({ ...config, process: { ...config.process, args: command } }),
-    );
+    writeMachineBundle(bundle, '/', command);
     return ['sh', '-c', runAndRemove, 'sh', program, bundle];
   };
 
@@ -58,8 +52,7 @@ export const asRootMethods = (): Readonly<Record<string, AsRoot>> => ({
 
 /** Returns the uid map that a command sees when it is wrapped with `asRoot`. Empty if `asRoot` does not work. */
 export async function idsAsRoot(asRoot: AsRoot): Promise<string> {
-  const [program = '', ...args] = asRoot(['cat', '/proc/self/uid_map']);
-  return run(program, args).then(
+  return runCommand(asRoot(['cat', '/proc/self/uid_map'])).then(
     ({ stdout }) => stdout,
     () => '',
   );

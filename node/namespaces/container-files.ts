@@ -1,8 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { asRootMethods } from './as-root-of-user.ts';
-
-const run = promisify(execFile);
+import { asRootMethods, runCommand } from './as-root-of-user.ts';
 
 /**
  * Runs a command as root of a user namespace, so that a non-root user can access files owned by container users. If
@@ -11,14 +7,13 @@ const run = promisify(execFile);
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());
   for (const asRoot of ways) {
-    const [program = '', ...args] = asRoot(command);
-    const isDone = await run(program, args).then(
+    const isDone = await runCommand(asRoot(command)).then(
       () => true,
       () => false, // the next method may work
     );
     if (isDone) return;
   }
-  await run(command[0] ?? '', command.slice(1));
+  await runCommand(command);
 }
 
 /** Deletes the paths, including files owned by users inside containers. Ignores files that it cannot delete. */

@@ -104,6 +104,15 @@ export const machineEntries = (): MachineEntry[] =>
     return { name, isFolder: entry.isDirectory() };
   });
 
+/** Writes the OCI bundle of a container that sees this machine's files. `command` replaces `sh ./first.sh`. */
+export function writeMachineBundle(bundle: string, cwd: string, command?: readonly string[]): void {
+  mkdirSync(join(bundle, 'rootfs'), { recursive: true });
+  const { config, links } = containerOfMachine(machineEntries(), ownIds(), cwd);
+  for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
+  if (command !== undefined) config.process.args = [...command];
+  writeFileSync(join(bundle, 'config.json'), JSON.stringify(config));
+}
+
 /**
  * On some systems, only certain programs may create user namespaces.
  * So this launcher starts the nodes through an OCI runtime, in a container that mounts all of the machine's folders.
@@ -113,10 +122,7 @@ const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => (
   mountsEach: true,
   async launch(folder, logFile) {
     const bundle = join(folder, 'bundle');
-    mkdirSync(join(bundle, 'rootfs'), { recursive: true });
-    const { config, links } = containerOfMachine(machineEntries(), ownIds(), folder);
-    for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
-    writeFileSync(join(bundle, 'config.json'), JSON.stringify(config));
+    writeMachineBundle(bundle, folder);
     const pidFile = join(folder, 'pid');
     // tell crun not to create a cgroup, because nodes create their own
     const cgroups = basename(program) === 'crun' ? ['--cgroup-manager=disabled'] : [];

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 
 /** Returns a cluster's cgroup name. `folder` is the parent of the working directories of its init processes. */
@@ -70,10 +70,10 @@ export function removeLeftoverCgroups(root = machineCgroups): string[] {
     // list cgroups before processes. A cluster's init process predates its cgroups, so new ones never look unused
     const paths = ownCgroups(root);
     const inUse = paths.length === 0 ? new Set<string>() : cgroupsInUse();
-    const left = paths.filter((path) => !inUse.has(path.slice(path.lastIndexOf('/') + 1)));
+    const left = paths.filter((path) => !inUse.has(basename(path)));
     for (const path of left) removeEmpty(path);
     const removed = left.filter((path) => statSync(path, { throwIfNoEntry: false }) === undefined);
-    return [...new Set(removed.map((path) => path.slice(path.lastIndexOf('/') + 1)))];
+    return [...new Set(removed.map((path) => basename(path)))];
   } catch {
     return []; // this system has no /proc, or a process could not be read
   }
