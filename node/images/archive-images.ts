@@ -3,11 +3,9 @@ import type { ArchiveFiles } from './archive-files.ts';
 import { digestOf, hexOf } from './digest.ts';
 import type { ImageContent } from './image-content.ts';
 import { ImageError } from './image-error.ts';
-import { choosePlatform, decodeDocument, parseDocument, parseManifest } from './manifest.ts';
+import { choosePlatform, decodeDocument, indexDepthMax, parseDocument, parseManifest } from './manifest.ts';
 import type { Descriptor, Manifest, Platform } from './manifest.ts';
-import { nameOf, parseReference } from './reference.ts';
-
-const indexDepthMax = 3;
+import { byDigest, nameOf, parseReference } from './reference.ts';
 
 const blobPath = (digest: string): string => `blobs/sha256/${hexOf(digest)}`;
 
@@ -61,9 +59,6 @@ function nameIn({ annotations }: Descriptor, baseName: string): string | undefin
     return undefined;
   }
 }
-
-const withDigest = (name: string, digest: string): string =>
-  nameOf({ ...parseReference(name), tag: undefined, digest });
 
 interface DockerImage {
   readonly Config: string;
@@ -120,7 +115,7 @@ async function imagesOfLayout(files: ArchiveFiles, index: Buffer, platform: Plat
         ...(name === undefined ? [] : [name]),
         ...(tags.get(hexOf(manifest.config.digest)) ?? []),
       ]);
-      const names = [...named, ...new Set([...named].map((one) => withDigest(one, descriptor.digest)))];
+      const names = [...named, ...new Set([...named].map((one) => byDigest(parseReference(one), descriptor.digest)))];
       image = { label, names, config, openLayer: (i) => files.open(blobPath(manifest.layers[i]?.digest ?? '')) };
       break;
     }

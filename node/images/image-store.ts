@@ -1,4 +1,4 @@
-import { access, rm } from 'node:fs/promises';
+import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type ArchiveFiles, openArchive } from './archive-files.ts';
@@ -14,7 +14,7 @@ import { ImageRecords, idsIn, idsInUse, namedImage, type ImageRecord, type Named
 import { makeStoreFolders, requireStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
-import { abandonedIn } from './leftovers.ts';
+import { removeAbandoned } from './leftovers.ts';
 import { withLease } from './lease.ts';
 import { copiesIdsOf } from './lower-links.ts';
 import { parseDescription, requirePlatform, thisPlatform, type ImageConfig, type Platform } from './manifest.ts';
@@ -111,8 +111,7 @@ export class ImageStore {
 
   static async open(folder: string, options: ImageStoreOptions = {}): Promise<ImageStore> {
     await makeStoreFolders(folder);
-    const incoming = join(folder, 'incoming');
-    for (const name of await abandonedIn(incoming)) await rm(join(incoming, name), { recursive: true, force: true });
+    await removeAbandoned(join(folder, 'incoming'));
     const store = new ImageStore(folder, await findRights(), options);
     await store.#layers.removeAbandoned();
     // skip this inside a node's namespaces, where `pullsThrough` is set. Some of the machine's folders are hidden
@@ -234,10 +233,7 @@ export class ImageStore {
     const orphans = await withLease(this.#lease, () => this.#detachUnneeded(new Set(), 0));
     for (const deletion of orphans) await deletion();
     await this.#layers.removeInterrupted();
-    const incoming = join(this.folder, 'incoming');
-    for (const name of await abandonedIn(incoming, silentMs)) {
-      await rm(join(incoming, name), { recursive: true, force: true });
-    }
+    await removeAbandoned(join(this.folder, 'incoming'), silentMs);
     return pruned;
   }
 

@@ -1,4 +1,4 @@
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 
@@ -11,4 +11,8 @@ export async function abandonedIn(folder: string, ageMs = abandonedMs): Promise<
   const names = await readdir(folder);
   const found = await Promise.all(names.map((name) => stat(join(folder, name)).catch(() => undefined)));
   return names.filter((_, i) => nowMs - (found[i]?.mtimeMs ?? nowMs) > ageMs);
+}
+
+export async function removeAbandoned(folder: string, ageMs?: number): Promise<void> {
+  for (const name of await abandonedIn(folder, ageMs)) await rm(join(folder, name), { recursive: true, force: true });
 }

@@ -48,6 +48,8 @@ export interface ImageDescription {
 /** The maximum size of a manifest, index or image config. Registries refuse larger manifests, too. */
 export const documentBytesMax = 4 * 1024 * 1024;
 const layersMax = 500;
+/** How deeply indexes may be nested. */
+export const indexDepthMax = 3;
 
 const invalid = (message: string): ImageError => new ImageError('invalid', message);
 

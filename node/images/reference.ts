@@ -52,3 +52,6 @@ export function parseReference(reference: string): ImageReference {
 /** Returns the name in containerd's form: `docker.io/library/nginx:1.27` or `docker.io/library/nginx@sha256:…`. */
 export const nameOf = ({ registry, repository, tag, digest }: ImageReference): string =>
   `${registry}/${repository}${digest === undefined ? `:${tag}` : `@${digest}`}`;
+
+/** Returns the name that refers to the same repository by `digest`. */
+export const byDigest = (reference: ImageReference, digest: string): string => nameOf({ ...reference, digest });

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
+import { memoized } from '../../../base/memoized.ts';
 import { digestOf } from '../digest.ts';
 import type { ImageContent } from '../image-content.ts';
 import { ImageError } from '../image-error.ts';
@@ -33,7 +34,7 @@ interface BuiltInImage extends ImageContent {
 }
 
 const tagsMax = 100;
-const made = new Map<string, BuiltInImage>();
+const helloOfTag = memoized(tagsMax, makeHello);
 
 /** True for any tag of `kuorum.dev/hello`, the only image of the built-in registry. */
 export const isHello = ({ registry, repository, digest }: ImageReference): boolean =>
@@ -52,9 +53,7 @@ export function helloImage(reference: ImageReference): BuiltInImage {
       `${builtInRegistry}/${repository}: the only image of ${builtInRegistry} is ${only}`,
     );
   }
-  const image = made.get(tag) ?? makeHello(tag);
-  if (made.size < tagsMax) made.set(tag, image);
-  return image;
+  return helloOfTag(tag);
 }
 
 function makeHello(tag: string): BuiltInImage {
@@ -75,7 +74,7 @@ function makeHello(tag: string): BuiltInImage {
 export function builtInConfig(id: string, config: ImageConfig, nodeName = hostname()): ImageConfig | undefined {
   const tag = config.Labels?.[tagLabel];
   if (typeof tag !== 'string') return undefined;
-  const own = helloImage({ registry: builtInRegistry, repository: 'hello', tag, digest: undefined });
+  const own = helloOfTag(tag);
   // compare the id too: any image can set the label, but only the built-in image may use the host's Node.js files
   if (own.id !== id) return undefined;
   const path = `PATH=${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`;

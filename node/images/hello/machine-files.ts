@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { access } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -16,19 +16,9 @@ const tools = 'sh bash ls cat echo env id hostname sleep true head tail grep dat
 );
 const folders = ['/bin', '/usr/bin'];
 
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
-}
-
-async function findTool(name: string): Promise<ImageMount | undefined> {
-  for (const folder of folders) {
-    const source = `${folder}/${name}`;
-    if (await exists(source)) return { source, destination: `/bin/${name}` };
-  }
-  return undefined;
+function findTool(name: string): ImageMount | undefined {
+  const source = folders.map((folder) => `${folder}/${name}`).find(existsSync);
+  return source === undefined ? undefined : { source, destination: `/bin/${name}` };
 }
 
 /**
@@ -49,7 +39,7 @@ let files: Promise<ImageMount[]> | undefined;
 export const machineFiles = (): Promise<ImageMount[]> => (files ??= findFiles(process.execPath));
 
 async function findFiles(program: string): Promise<ImageMount[]> {
-  const found = (await Promise.all(tools.map(findTool))).filter((tool) => tool !== undefined);
+  const found = tools.map(findTool).filter((tool) => tool !== undefined);
   const programs = [program, ...found.map(({ source }) => source)];
   // ldd fails if any of the programs is linked statically, but still lists the libraries of the others
   const output = await run('ldd', programs).then(
@@ -61,7 +51,6 @@ async function findFiles(program: string): Promise<ImageMount[]> {
   // glibc before 2.34 loads these libraries to resolve host names
   const forNames = libc === undefined ? [] : ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
   const more = ['/etc/ld.so.cache', ...forNames.map((name) => join(dirname(libc ?? ''), name))];
-  const there = await Promise.all(more.map(exists));
-  const kept = new Set([program, ...libraries, ...more.filter((_, i) => there[i])]);
+  const kept = new Set([program, ...libraries, ...more.filter(existsSync)]);
   return [...[...kept].map((path) => ({ source: path, destination: path })), ...found];
 }

@@ -1,3 +1,4 @@
+import { objectIn } from '../../../base/json-object.ts';
 import { ImageError } from '../image-error.ts';
 import { readBounded, type Answer, type Http } from './http.ts';
 import type { PullAuth } from './settings.ts';
@@ -29,15 +30,6 @@ function basicOf({ username, password, auth }: PullAuth = {}): string | undefine
   return auth === undefined || auth === '' ? undefined : `Basic ${auth}`;
 }
 
-function tokenOf(body: string): unknown {
-  try {
-    const parsed = JSON.parse(body) as { token?: unknown; access_token?: unknown } | null;
-    return parsed?.token || parsed?.access_token;
-  } catch {
-    return undefined;
-  }
-}
-
 async function tokenIn(answer: Answer, host: string): Promise<string> {
   const body = await readBounded(answer, tokenBytesMax, `the token from ${host}`);
   if (answer.statusCode >= 500 || answer.statusCode === 429) {
@@ -45,7 +37,8 @@ async function tokenIn(answer: Answer, host: string): Promise<string> {
   }
   if (answer.statusCode !== 200)
     throw new ImageError('unauthorized', `${host} refuses the credentials: status ${answer.statusCode}`);
-  const token = tokenOf(body.toString());
+  const fields = objectIn(body.toString());
+  const token = fields?.['token'] || fields?.['access_token'];
   if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token))
     throw new ImageError('unavailable', `the response from ${host} contains no valid token`);
   return token;

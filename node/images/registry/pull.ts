@@ -3,15 +3,21 @@ import { join } from 'node:path';
 import { hexOf } from '../digest.ts';
 import type { ImageContent } from '../image-content.ts';
 import { ImageError } from '../image-error.ts';
-import { choosePlatform, parseDescription, parseManifest, type Manifest, type Platform } from '../manifest.ts';
-import { nameOf, type ImageReference } from '../reference.ts';
+import {
+  choosePlatform,
+  indexDepthMax,
+  parseDescription,
+  parseManifest,
+  type Manifest,
+  type Platform,
+} from '../manifest.ts';
+import { byDigest, nameOf, type ImageReference } from '../reference.ts';
 import { userLogin } from './docker-login.ts';
 import { download } from './download.ts';
 import { hostsFor } from './hosts-file.ts';
 import type { RegistryClient } from './registry-client.ts';
 import { endpointsOf, type Endpoint, type PullAuth } from './settings.ts';
 
-const indexDepthMax = 3;
 /** How many bytes of a layer to read at once. */
 const readBytes = 1024 * 1024;
 
@@ -35,9 +41,6 @@ export interface RegistryImage extends ImageContent {
   /** the sizes of the compressed layers, starting with the base layer */
   readonly layerBytes: readonly number[];
 }
-
-const byDigest = (reference: ImageReference, digest: string): string =>
-  nameOf({ ...reference, tag: undefined, digest });
 
 const namesOf = (reference: ImageReference, digest: string): string[] => [
   ...new Set([nameOf(reference), byDigest(reference, digest)]),

@@ -1,4 +1,5 @@
 import { sleep } from '../../../base/clock.ts';
+import { objectIn } from '../../../base/json-object.ts';
 import { digestOf, isDigest } from '../digest.ts';
 import { ImageError } from '../image-error.ts';
 import { documentBytesMax } from '../manifest.ts';
@@ -23,14 +24,9 @@ const errorBytesMax = 64 * 1024;
 /** Returns the registry's error message in one line. */
 async function reasonIn(answer: Answer): Promise<string> {
   const text = (await readBounded(answer, errorBytesMax, 'the error').catch(() => Buffer.alloc(0))).toString();
-  try {
-    const { errors } = JSON.parse(text) as { errors?: { code?: string; message?: string }[] };
-    const message = errors?.[0]?.message ?? errors?.[0]?.code;
-    if (typeof message === 'string' && message !== '') return `: ${message.slice(0, 200)}`;
-  } catch {
-    // the response is not JSON
-  }
-  return '';
+  const { errors } = (objectIn(text) ?? {}) as { errors?: { code?: string; message?: string }[] };
+  const message = errors?.[0]?.message ?? errors?.[0]?.code;
+  return typeof message === 'string' && message !== '' ? `: ${message.slice(0, 200)}` : '';
 }
 
 /** Reads one repository through one endpoint (github.com/opencontainers/distribution-spec). */
