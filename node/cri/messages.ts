@@ -1,4 +1,4 @@
-import { containerState, namespaceMode } from './types.ts';
+import { containerState, namespaceMode, type StatusResponse } from './types.ts';
 import type {
   ContainerConfig,
   ContainerFilter,
@@ -50,6 +50,20 @@ export const addressesOf = ({ ip, additionalIps = [] }: Pick<SandboxFacts, 'ip' 
   ip === '' ? [] : [ip, ...additionalIps];
 
 export const nanoseconds = (ms: number): number => ms * 1e6;
+
+/** A runtime's network is ready once it knows the pod CIDR. */
+export function runtimeStatusMessage(podCidr: string | undefined): StatusResponse['status'] {
+  const ready = { status: true, reason: '', message: '' };
+  const network = podCidr
+    ? ready
+    : { status: false, reason: 'NetworkPluginNotReady', message: 'no pod CIDR is known yet' };
+  return {
+    conditions: [
+      { type: 'RuntimeReady', ...ready },
+      { type: 'NetworkReady', ...network },
+    ],
+  };
+}
 
 export const sandboxMessage = (sandbox: SandboxFacts): PodSandbox => ({
   id: sandbox.id,
@@ -161,17 +175,14 @@ export interface ContainerUsage extends ProcessUsage {
   readonly files: number;
 }
 
-const measured = (value: number | undefined) => value !== undefined && { value };
-
 export function usageMessage(nowMs: number, usage: ProcessUsage): Pick<ContainerStats, 'cpu' | 'memory' | 'swap'> {
   const timestamp = nanoseconds(nowMs);
   const { workingSetBytes, memoryLimitBytes, rssBytes, memoryBytes, swapBytes, pageFaults, majorPageFaults } = usage;
   const availableBytes = memoryLimitBytes ? Math.max(0, memoryLimitBytes - workingSetBytes) : undefined;
   const optional = { availableBytes, usageBytes: memoryBytes, rssBytes, pageFaults, majorPageFaults };
-  const memory = Object.entries(optional).flatMap(([name, value]) => {
-    const message = measured(value);
-    return message ? [[name, message] as const] : [];
-  });
+  const memory = Object.entries(optional).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, { value }] as const],
+  );
   return {
     cpu: { timestamp, usageCoreNanoSeconds: { value: usage.cpuNanoseconds } },
     memory: { timestamp, workingSetBytes: { value: workingSetBytes }, ...Object.fromEntries(memory) },

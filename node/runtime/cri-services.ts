@@ -7,9 +7,11 @@ import {
   isWantedContainer,
   isWantedSandbox,
   nanoseconds,
+  runtimeStatusMessage,
   sandboxMessage,
   sandboxStatusMessage,
 } from '../cri/messages.ts';
+import { foundByPrefix } from '../cri/record-ids.ts';
 import { criServiceMethods, type CriHandlers } from '../cri/service-methods.ts';
 import { containerState, sandboxState, type FilesystemUsage, type Image } from '../cri/types.ts';
 import { execSync } from './container/exec-sync.ts';
@@ -28,23 +30,18 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
   const oci = runtime.commands.runtime;
   return {
     Version: () => ({ version: '0.1.0', runtimeName, runtimeVersion: version, runtimeApiVersion: 'v1' }),
-    Status: () => {
-      const network = runtime.isNetworkReady
-        ? { type: 'NetworkReady', status: true, reason: '', message: '' }
-        : { type: 'NetworkReady', status: false, reason: 'NetworkPluginNotReady', message: 'no pod CIDR is known yet' };
-      return {
-        status: { conditions: [{ type: 'RuntimeReady', status: true, reason: '', message: '' }, network] },
-        info: {
-          oci: `${oci.name} ${oci.version}`,
-          ...Object.fromEntries([...runtime.shortcomings.all].map(([name, text]) => [`limit.${name}`, text])),
-        },
-        runtimeHandlers: runtimeHandlers.map((name) => ({
-          name,
-          features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.hasPodUsers },
-        })),
-        features: { supplementalGroupsPolicy: true },
-      };
-    },
+    Status: () => ({
+      status: runtimeStatusMessage(runtime.network.podCidr),
+      info: {
+        oci: `${oci.name} ${oci.version}`,
+        ...Object.fromEntries([...runtime.shortcomings.all].map(([name, text]) => [`limit.${name}`, text])),
+      },
+      runtimeHandlers: runtimeHandlers.map((name) => ({
+        name,
+        features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.hasPodUsers },
+      })),
+      features: { supplementalGroupsPolicy: true },
+    }),
     RuntimeConfig: () => ({ linux: { cgroupDriver: 1 } }),
     UpdateRuntimeConfig: async ({ runtimeConfig }) => {
       await runtime.setPodCidr(runtimeConfig?.networkConfig?.podCidr ?? '').catch((error: unknown) => {
@@ -69,15 +66,7 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
   };
 }
 
-/** Returns undefined instead of throwing NotFound, because CRI requires stops and removals to be idempotent. */
-const ifThere = <T>(get: () => T): T | undefined => {
-  try {
-    return get();
-  } catch (error) {
-    if (error instanceof GrpcError && error.code === grpcCode.notFound) return undefined;
-    throw error;
-  }
-};
+// CRI requires stops and removals to be idempotent, so their handlers below accept an unknown id.
 
 function sandboxHandlers(runtime: OciContainerRuntime): CriHandlers {
   const { sandboxes } = runtime;
@@ -86,12 +75,12 @@ function sandboxHandlers(runtime: OciContainerRuntime): CriHandlers {
       podSandboxId: await runtime.runSandbox(config, runtimeHandler ?? ''),
     }),
     StopPodSandbox: async ({ podSandboxId }) => {
-      const sandbox = ifThere(() => sandboxes.get(podSandboxId));
+      const sandbox = foundByPrefix(sandboxes.records, podSandboxId);
       if (sandbox !== undefined) await runtime.stopSandbox(sandbox);
       return {};
     },
     RemovePodSandbox: async ({ podSandboxId }) => {
-      const sandbox = ifThere(() => sandboxes.get(podSandboxId));
+      const sandbox = foundByPrefix(sandboxes.records, podSandboxId);
       if (sandbox !== undefined) await runtime.removeSandbox(sandbox);
       return {};
     },
@@ -116,7 +105,7 @@ function sandboxHandlers(runtime: OciContainerRuntime): CriHandlers {
 }
 
 function containerHandlers(runtime: OciContainerRuntime): CriHandlers {
-  const { containers, commands } = runtime;
+  const { containers } = runtime;
   const { clock } = runtime.options;
   return {
     CreateContainer: async ({ podSandboxId, config }) => ({
@@ -127,12 +116,12 @@ function containerHandlers(runtime: OciContainerRuntime): CriHandlers {
       return {};
     },
     StopContainer: async ({ containerId, timeout }) => {
-      const container = ifThere(() => containers.get(containerId));
+      const container = foundByPrefix(containers.records, containerId);
       if (container !== undefined) await containers.stop(container, timeout * 1000);
       return {};
     },
     RemoveContainer: async ({ containerId }) => {
-      const container = ifThere(() => containers.get(containerId));
+      const container = foundByPrefix(containers.records, containerId);
       if (container !== undefined) await runtime.removeContainer(container);
       return {};
     },
@@ -153,14 +142,7 @@ function containerHandlers(runtime: OciContainerRuntime): CriHandlers {
     ExecSync: async ({ containerId, cmd, timeout }) => {
       const container = containers.get(containerId);
       containers.processOf(container);
-      const request = {
-        commands,
-        containerId: container.id,
-        folder: containers.folderOf(container.id),
-        process: await containers.processConfigOf(container),
-        args: cmd,
-      };
-      return execSync(request, timeout * 1000, clock);
+      return execSync(await containers.execRequest(container, cmd), timeout * 1000, clock);
     },
   };
 }

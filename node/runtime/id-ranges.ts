@@ -17,6 +17,8 @@ export const idRangesIn = (text: string): IdRange[] =>
 export const hasId = (ranges: readonly IdRange[], id: number): boolean =>
   ranges.some(({ first, count }) => id >= first && id < first + count);
 
+export const idCount = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
+
 /** True if the ranges are those of the host's initial user namespace, which maps all ids. */
 export const isInitialUserNamespace = (ranges: readonly IdRange[]): boolean =>
   ranges.length === 1 && ranges[0]?.first === 0 && ranges[0].count === 2 ** 32 - 1;

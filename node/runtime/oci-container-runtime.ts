@@ -207,10 +207,6 @@ export class OciContainerRuntime {
     await this.network.remove();
   }
 
-  get isNetworkReady(): boolean {
-    return this.network.podCidr !== undefined;
-  }
-
   get readySandboxes(): SandboxRecord[] {
     return [...this.sandboxes.records.values()].filter(({ state }) => state === sandboxState.ready);
   }

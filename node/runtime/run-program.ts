@@ -10,17 +10,6 @@ export interface ProgramOptions {
   readonly isSilent?: boolean;
 }
 
-/** A program exited with a non-zero code. */
-export class ProgramError extends Error {
-  override name = 'ProgramError';
-  /** its output, truncated */
-  readonly output: string;
-  constructor(program: string, code: number, output: string) {
-    super(`${program}: ${output.trim() || `exit code ${code}`}`);
-    this.output = output;
-  }
-}
-
 /** Output is truncated to this size, because all programs share one pipe, on which larger writes could interleave. */
 const outputBytesMax = 3500;
 
@@ -100,10 +89,10 @@ const starter = new ProgramStarter();
 
 /**
  * Runs a program until it ends, and resolves with the beginning of its output.
- * Throws a ProgramError if the exit code is not 0.
+ * Throws if the exit code is not 0.
  */
 export async function runProgram(argv: readonly string[], options: ProgramOptions = {}): Promise<string> {
   const { code, output } = await starter.run(argv, options);
-  if (code !== 0) throw new ProgramError(argv[0] ?? '', code, output);
+  if (code !== 0) throw new Error(`${argv[0]}: ${output.trim() || `exit code ${code}`}`);
   return output;
 }

@@ -12,6 +12,7 @@ import {
   isWantedContainer,
   isWantedSandbox,
   nanoseconds,
+  runtimeStatusMessage,
   sandboxMessage,
   sandboxStatusMessage,
 } from '../cri/messages.ts';
@@ -36,18 +37,13 @@ function usageOf(runtime: EmbeddedRuntime, container: ContainerRecord) {
 function nodeHandlers(runtime: EmbeddedRuntime): CriHandlers {
   return {
     Version: () => ({ version: '0.1.0', runtimeName, runtimeVersion, runtimeApiVersion: 'v1' }),
-    Status: () => {
-      const network = runtime.podCidr
-        ? { type: 'NetworkReady', status: true, reason: '', message: '' }
-        : { type: 'NetworkReady', status: false, reason: 'NetworkPluginNotReady', message: 'no pod CIDR is known yet' };
-      return {
-        status: { conditions: [{ type: 'RuntimeReady', status: true, reason: '', message: '' }, network] },
-        info: { simulation: 'containers are simulated: no process is started' },
-        // no process runs, so the simulator can claim to support these features
-        runtimeHandlers: [{ name: '', features: { recursiveReadOnlyMounts: true, userNamespaces: true } }],
-        features: { supplementalGroupsPolicy: true },
-      };
-    },
+    Status: () => ({
+      status: runtimeStatusMessage(runtime.podCidr),
+      info: { simulation: 'containers are simulated: no process is started' },
+      // no process runs, so the simulator can claim to support these features
+      runtimeHandlers: [{ name: '', features: { recursiveReadOnlyMounts: true, userNamespaces: true } }],
+      features: { supplementalGroupsPolicy: true },
+    }),
     RuntimeConfig: () => ({ linux: { cgroupDriver: 1 } }),
     UpdateRuntimeConfig: ({ runtimeConfig }) => {
       try {

@@ -11,7 +11,7 @@ export function normalizedReference(reference: string): string {
   const host = slash < 0 ? '' : named.slice(0, slash);
   const hasHost = /[.:]/.test(host) || host === 'localhost';
   const path = hasHost ? named : `docker.io/${slash < 0 ? 'library/' : ''}${named}`;
-  if (digest !== undefined) return `${path.replace(/:[^/:]*$/, (tag) => (hasTag(path) ? '' : tag))}@${digest}`;
+  if (digest !== undefined) return `${withoutTag(path)}@${digest}`;
   return hasTag(path) ? path : `${path}:latest`;
 }
 

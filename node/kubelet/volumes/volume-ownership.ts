@@ -2,7 +2,7 @@ import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { ownIds } from '../../runtime/id-ranges.ts';
+import { idCount, ownIds } from '../../runtime/id-ranges.ts';
 
 export const setGroupId = 0o2000;
 const execute = 0o110;
@@ -24,8 +24,7 @@ const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
 export async function changeOwner(path: string, user: number, group: number): Promise<void> {
   await lchown(path, user, group).catch(async (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EINVAL') return ignoreHarmlessError(error);
-    const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
-    if (count === 1) return undefined;
+    if (idCount((await ownIds())[user === -1 ? 'gids' : 'uids']) === 1) return undefined;
     const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
     throw new Error(`this node cannot map ${id}: choose a lower id, or give your user more ids in ${file}`);
   });

@@ -1,5 +1,6 @@
 import { readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 
 const linksMax = 40;
 
@@ -29,10 +30,5 @@ export async function pathInRoot(root: string, path: string): Promise<string> {
 
 /** Returns '' if the image has no such file. */
 export async function textInRoot(root: string, path: string): Promise<string> {
-  try {
-    return await readFile(await pathInRoot(root, path), 'utf8');
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
-    throw error;
-  }
+  return (await readFile(await pathInRoot(root, path), 'utf8').catch(undefinedIfMissing)) ?? '';
 }

@@ -1,4 +1,4 @@
-import { hasId, type IdRange } from '../id-ranges.ts';
+import { hasId, idCount, type IdRange } from '../id-ranges.ts';
 import type { OciUser } from './spec.ts';
 
 export interface AvailableUser {
@@ -6,8 +6,6 @@ export interface AvailableUser {
   /** true if root is used instead, because the requested user or group is not mapped in this user namespace */
   readonly isReplaced: boolean;
 }
-
-const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
 
 /**
  * Maps a process' user to one that exists in this user namespace. If the namespace maps only root, the process runs as
@@ -18,9 +16,9 @@ export function availableUser(user: OciUser, uids: readonly IdRange[], gids: rea
   const hasUser = hasId(uids, user.uid);
   const hasGroup = hasId(gids, user.gid);
   if (hasUser && hasGroup) return { user: { ...user, additionalGids }, isReplaced: false };
-  if (countOf(uids) === 1) return { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true };
+  if (idCount(uids) === 1) return { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true };
   const [kind, id, ranges] = hasUser ? ['group', user.gid, gids] : ['user', user.uid, uids];
   throw new Error(
-    `${kind} ${id} does not exist here: rootless containers have only ${countOf(ranges)} ids, as set in /etc/subuid and /etc/subgid`,
+    `${kind} ${id} does not exist here: rootless containers have only ${idCount(ranges)} ids, as set in /etc/subuid and /etc/subgid`,
   );
 }

@@ -29,10 +29,10 @@ export async function killRemainingProcesses(containerId: string): Promise<void>
   }
 }
 
-/** Sends SIGKILL. Returns false if the process has already exited. */
-export function killIfThere(pid: number): boolean {
+/** Returns false if the process has already exited. */
+export function killIfThere(pid: number, signal: NodeJS.Signals = 'SIGKILL'): boolean {
   try {
-    return process.kill(pid, 'SIGKILL');
+    return process.kill(pid, signal);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
     throw error;

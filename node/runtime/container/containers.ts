@@ -24,6 +24,7 @@ import type { MissingFeatures } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
 import { killRemainingProcesses } from './container-processes.ts';
+import type { ExecRequest } from './exec-process.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
@@ -246,10 +247,14 @@ export class Containers {
     await this.processOf(record).reopenLog();
   }
 
-  /** Returns the configuration with which the container's init process was started. */
-  async processConfigOf(record: ContainerRecord): Promise<OciProcess> {
-    const text = await readFile(join(this.folderOf(record.id), 'config.json'), 'utf8');
-    return (JSON.parse(text) as { process: OciProcess }).process;
+  /** Returns what is needed to run `args` in a container, with the configuration of the container's init process. */
+  async execRequest(
+    { id }: ContainerRecord,
+    args: readonly string[],
+  ): Promise<Omit<ExecRequest, 'hasTerminal' | 'hasInput'>> {
+    const folder = this.folderOf(id);
+    const { process } = JSON.parse(await readFile(join(folder, 'config.json'), 'utf8')) as { process: OciProcess };
+    return { commands: this.#options.commands, containerId: id, folder, process, args };
   }
 
   folderOf(id: string): string {

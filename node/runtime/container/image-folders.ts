@@ -3,6 +3,7 @@ import { chmod, chown, lstat, mkdir } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 import { undeclaredIn } from '../../images/undeclared-folders.ts';
+import { isAtOrBelow } from '../../namespaces/machine-mounts.ts';
 import { pathInRoot } from '../bundle/path-in-root.ts';
 
 /** Returns undefined if the path is missing, or passes through a symlink. */
@@ -47,7 +48,7 @@ export async function declaredVolumes(
   const taken = await Promise.all([...ofKernel, ...ofPod.map(({ containerPath }) => containerPath)].map(inRoot));
   const mounts: Mount[] = [];
   for (const hostPath of new Set(await Promise.all(paths.map(inRoot)))) {
-    if (hostPath === root || taken.some((other) => `${hostPath}/`.startsWith(`${other}/`))) continue;
+    if (hostPath === root || taken.some((other) => isAtOrBelow(hostPath, other))) continue;
     if ((await lstat(hostPath).catch(() => undefined)) === undefined) await mkdir(hostPath, { recursive: true });
     mounts.push({ hostPath, containerPath: resolve('/', relative(root, hostPath)) });
   }

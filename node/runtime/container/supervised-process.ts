@@ -11,6 +11,7 @@ import { runProgram } from '../run-program.ts';
 import { waitForFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
 import { loggedError } from '../oci/oci-runtime.ts';
+import { killIfThere } from './container-processes.ts';
 import { setTerminalSize, withTerminal, type TerminalSize } from './terminal.ts';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
@@ -115,7 +116,7 @@ export class SupervisedProcess {
     const holder = await numberIn(path);
     // the supervisor must not signal this PID again at the container's exit, when another process may have it
     await rm(path, { force: true }).catch(() => {});
-    if (holder > 0) signalIfThere(holder);
+    if (holder > 0) killIfThere(holder, 'SIGTERM');
   }
 
   reopenLog(): Promise<void> {
@@ -208,11 +209,3 @@ function markSeen(folder: string): void {
 /** Returns 0 if the file is missing. */
 const numberIn = async (path: string): Promise<number> =>
   Number((await readFile(path, 'utf8').catch(undefinedIfMissing)) ?? 0);
-
-function signalIfThere(pid: number): void {
-  try {
-    process.kill(pid, 'SIGTERM');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-  }
-}

@@ -11,7 +11,7 @@ import type { Stats } from 'node:fs';
 import { access, chmod, constants, mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { readEntriesOrEmpty } from '../../../base/system/read-or-empty.ts';
-import type { Mount } from '../../cri/types.ts';
+import { mountPropagation, type Mount } from '../../cri/types.ts';
 import { isAtOrBelow, isBelow, mountsIn } from '../../namespaces/machine-mounts.ts';
 import type { PathRules } from './path-rules.ts';
 
@@ -83,8 +83,6 @@ async function withCovers(mount: Mount, rules: PathRules, folder: string): Promi
   );
 }
 
-const bidirectional = 2;
-
 /**
  * Returns the requested mounts plus their covers. The host paths in `mounts` must not contain symlinks. `folder` is the
  * container's folder.
@@ -93,7 +91,7 @@ export async function guardMounts(mounts: readonly Mount[], rules: PathRules, fo
   const guarded = mounts.map(async (mount, i): Promise<Mount[]> => {
     // a bidirectional mount gets no covers: they would propagate to the node, and hide the kubelet's keys from the
     // kubelet. Only privileged containers have such mounts
-    if (mount.propagation === bidirectional)
+    if (mount.propagation === mountPropagation['Bidirectional'])
       return [{ ...mount, readonly: mount.readonly === true || (await isReadOnly(mount.hostPath)) }];
     const inner = mounts.map(({ containerPath }) => resolve('/', containerPath));
     const own = inner[i] ?? '';

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { objectIn } from '../../../base/json-object.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import type { OciResources } from '../bundle/spec.ts';
 import { runProgram } from '../run-program.ts';
@@ -17,12 +18,8 @@ export interface OciRuntime {
 export async function loggedError(path: string): Promise<string | undefined> {
   const text = await readTextOrEmpty(path);
   const messages = text.split('\n').flatMap((line) => {
-    try {
-      const { level, msg } = JSON.parse(line) as { level?: string; msg?: string };
-      return level === 'error' && msg !== undefined ? [msg] : [];
-    } catch {
-      return []; // the last line may be truncated
-    }
+    const { level, msg } = objectIn(line) ?? {};
+    return level === 'error' && typeof msg === 'string' ? [msg] : [];
   });
   return messages.at(-1)?.replace(/^runc \w+ failed: /, '');
 }

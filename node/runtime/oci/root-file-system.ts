@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
+import { isBelow } from '../../namespaces/machine-mounts.ts';
 import { runProgram } from '../run-program.ts';
 
 export type RootKind = 'overlay' | 'copy';
@@ -11,7 +12,7 @@ const escaped = (path: string): string => path.replaceAll('\\', '\\\\').replaceA
 
 function commonFolder(paths: readonly string[]): string {
   let common = dirname(paths[0] ?? '/');
-  while (!paths.every((path) => path.startsWith(common === '/' ? '/' : `${common}/`))) common = dirname(common);
+  while (!paths.every((path) => isBelow(path, common))) common = dirname(common);
   return common;
 }
 

@@ -1,6 +1,6 @@
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { userNameIn } from '../../../base/system/user-name.ts';
-import { isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
+import { idCount, isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
 
 /** Users and groups that exist in a user namespace. */
@@ -56,7 +56,7 @@ export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
   const name = userNameIn(files.passwd, outside) ?? outside;
   const lines = [files.subuid, files.subgid].flatMap(subordinateLines);
   const from = Math.max(subordinateFrom, ...lines.map(({ first, count }) => first + count));
-  const existing = Math.min(...[ids.uids, ids.gids].map((ranges) => ranges.reduce((sum, { count }) => sum + count, 0)));
+  const existing = Math.min(idCount(ids.uids), idCount(ids.gids));
   // pad, so that the pod's range starts at a multiple of `idsPerPod`
   const unaligned = existing === 1 ? idsPerPod : (idsPerPod - (existing % idsPerPod)) % idsPerPod;
   const line = `${name}:${from}:${unaligned + idsPerPod}`;

@@ -24,7 +24,7 @@ function streamsFor({ stdin, stdout, stderr, tty }: StreamFlags): StreamName[] {
 
 /** Exec, Attach and PortForward: each returns a URL that the client connects to. */
 export function streamingHandlers(runtime: OciContainerRuntime, server: StreamingServer): CriHandlers {
-  const { containers, sandboxes, commands } = runtime;
+  const { containers, sandboxes } = runtime;
   return {
     Exec: ({ containerId, cmd, ...flags }) => {
       const container = containers.get(containerId);
@@ -34,15 +34,8 @@ export function streamingHandlers(runtime: OciContainerRuntime, server: Streamin
         kind: 'exec',
         wanted,
         async run(streams) {
-          const process = await ExecProcess.start({
-            commands,
-            containerId: container.id,
-            folder: containers.folderOf(container.id),
-            process: await containers.processConfigOf(container),
-            args: cmd,
-            hasTerminal: flags.tty,
-            hasInput: flags.stdin,
-          });
+          const request = await containers.execRequest(container, cmd);
+          const process = await ExecProcess.start({ ...request, hasTerminal: flags.tty, hasInput: flags.stdin });
           return statusOf(await joinExec(process, streams));
         },
       });
@@ -52,7 +45,7 @@ export function streamingHandlers(runtime: OciContainerRuntime, server: Streamin
       const container = containers.get(containerId);
       const process = containers.processOf(container);
       const { stdin = false, stdinOnce = false, tty = false } = container.config;
-      const wanted = streamsFor({ ...flags, tty: flags.tty });
+      const wanted = streamsFor(flags);
       const url = server.open({
         kind: 'attach',
         wanted,

@@ -4,7 +4,6 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream } from 'ws';
 import type { Clock } from '../../../base/clock.ts';
-import { messageOf } from '../../../base/message-of.ts';
 import { listenUnix } from '../../../base/net/unix-socket.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../../base/http/web-socket-server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
@@ -52,8 +51,6 @@ const webSocketProtocols = {
   attach: commandProtocols,
   portforward: [tunnelProtocol, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
 };
-
-const asFailure = (error: unknown): object => failureOf(new Error(messageOf(error), { cause: error }));
 
 function refuse(socket: Duplex, code: number, text: string): void {
   const head = `HTTP/1.1 ${code} ${code === 404 ? 'Not Found' : 'Bad Request'}\r\nContent-Type: text/plain\r\n`;
@@ -187,7 +184,7 @@ export class StreamingServer {
       return;
     }
     const streams = channelStreams(client, protocol, streaming.wanted);
-    const status = await streaming.run(streams).catch(asFailure);
+    const status = await streaming.run(streams).catch(failureOf);
     await endCommand(streams, newCommandProtocols.includes(protocol) ? JSON.stringify(status) : plainStatus(status));
     client.close(1000);
   }
@@ -212,7 +209,7 @@ export class StreamingServer {
     cancel();
     if (hasDisconnected) return;
     const joined = streams as CommandStreams;
-    const status = await run(joined).catch(asFailure);
+    const status = await run(joined).catch(failureOf);
     await endCommand(joined, JSON.stringify(status));
     socket.end();
     await serving;
