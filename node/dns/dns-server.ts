@@ -1,5 +1,4 @@
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { createServer, isIPv6, type Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
 import { answerBytesMax, failureOf, framed, isQuery, messageBytesMax, messageReader } from './dns-message.ts';
@@ -72,9 +71,10 @@ async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<D
     if (Buffer.isBuffer(found)) reply(found);
     else void found.then(reply).catch(() => {}); // the server may have stopped meanwhile
   });
-  const listening = once(socket, 'listening'); // first, because with our `lookup`, `bind` emits its event at once
-  socket.bind(port, host);
-  await listening;
+  await new Promise<void>((resolve, reject) => {
+    socket.once('error', reject);
+    socket.bind(port, host, resolve);
+  });
   socket.on('error', () => {});
   return { stop: () => new Promise((resolve) => socket.close(resolve)) };
 }

@@ -45,6 +45,7 @@ export class FleetServer {
     for (const name of this.#names) {
       const listener = createServer((socket) => this.#server.accept(socket));
       listener.maxConnections = connectionsOfNodeMax;
+      listener.on('error', () => {}); // a failed accept must not end the process
       try {
         await once(listener.listen(0, this.#address), 'listening');
         const { port } = listener.address() as AddressInfo;

@@ -16,10 +16,9 @@ void t.test('a container’s exit is counted once', (t) => {
   const ended = statusWith({ terminated: { exitCode: 139, reason: 'Error' } });
   activity.reported(statusWith({ running: {} }), ended);
   activity.reported(ended, ended);
-  t.strictSame(
-    [...activity.terminations.values()],
-    [{ labels: { container_type: 'init_container', exit_code: '139', reason: 'Error' }, count: 1 }],
-  );
+  t.strictSame(activity.terminations.samples, [
+    [{ container_type: 'init_container', exit_code: '139', reason: 'Error' }, 1],
+  ]);
   t.end();
 });
 

@@ -1,6 +1,5 @@
 import type { CSIPersistentVolumeSource, PersistentVolumeClaim, Pod } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../../api/types/storage-v1.ts';
-import { unverifiedClaims } from '../../../../base/crypto/json-web-token.ts';
 import { rfc3339 } from '../../../../base/time/rfc3339.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import { secretData, type PodSources } from '../../sources/pod-sources.ts';
@@ -60,6 +59,13 @@ const podInfo = ({ metadata, spec }: Pod, isInline: boolean): Record<string, str
 
 const tokensKey = 'csi.storage.k8s.io/serviceAccount.tokens';
 
+/** Returns a token's expiration time, from its `exp` claim. */
+function tokenExpiry(token: string): string {
+  const [, payload = ''] = token.split('.');
+  const { exp = 0 } = JSON.parse(Buffer.from(payload, 'base64url').toString() || '{}') as { exp?: number };
+  return rfc3339(exp * 1000);
+}
+
 /** Returns the tokens of the pod's service account for the driver's audiences. */
 async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSources): Promise<Record<string, string>> {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
@@ -68,7 +74,7 @@ async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSou
     const account = pod.spec?.serviceAccountName || 'default';
     const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: { name, uid } });
     if (token === undefined) throw new MissingSourceError(`service account "${account}" has no token`);
-    tokens[audience] = { token, expirationTimestamp: rfc3339((unverifiedClaims(token)?.exp ?? 0) * 1000) };
+    tokens[audience] = { token, expirationTimestamp: tokenExpiry(token) };
   }
   return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
 }
