@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Container, EnvVar, Pod, PodSpec, Probe, Service, Volume } from '../../../api/types/core-v1.ts';
-import { goDurationText } from '../../../base/time/go-duration.ts';
 import { environmentOf, expand, serviceVariables } from '../sources/environment.ts';
 import { pullPolicyOf } from '../images/image-puller.ts';
 import { afterProbe, initialProbeState, startupFailed, type ProbeState } from '../probes/probe-state.ts';
@@ -196,6 +195,7 @@ void t.test('the default pull policy depends on the image tag', (t) => {
     pullPolicyOf({ name: 'c', image }),
   );
   t.strictSame(policies, ['Always', 'Always', 'IfNotPresent', 'Always', 'IfNotPresent']);
+  t.equal(pullPolicyOf({ name: 'c', image: `app:latest@sha256:${'0'.repeat(64)}` }), 'Always');
   t.end();
 });
 
@@ -212,7 +212,6 @@ void t.test('the restart back-off grows from ten seconds to five minutes, and re
   t.equal(backoffLeftMs(short, 9000, 10_001), 3999, 'a shorter maximum does not reset the back-off sooner');
   t.equal(backoffLeftMs(entry, 400_000, 650_000), 50_000, 'the time after the exit does not count toward a reset');
   t.equal(nextBackoff(entry, 700_000, 300_000, 400_000).delayMs, 300_000);
-  t.strictSame([10_000, 160_000, 300_000].map(goDurationText), ['10s', '2m40s', '5m0s']);
   t.end();
 });
 

@@ -1,3 +1,4 @@
+import { imageTag } from '../../../api/pods/image-tag.ts';
 import type { Container, Pod, Secret } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -25,13 +26,8 @@ export const referencePattern =
   /^(([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
 
 /** Returns the pull policy. The default is `Always` for the tag `latest`, and `IfNotPresent` otherwise. */
-export function pullPolicyOf(container: Container): string {
-  if (container.imagePullPolicy) return container.imagePullPolicy;
-  const image = container.image ?? '';
-  if (image.includes('@')) return 'IfNotPresent';
-  const tag = /:([^/:]+)$/.exec(image)?.[1] ?? 'latest';
-  return tag === 'latest' ? 'Always' : 'IfNotPresent';
-}
+export const pullPolicyOf = ({ imagePullPolicy, image = '' }: Container): string =>
+  imagePullPolicy || (imageTag(image) === 'latest' ? 'Always' : 'IfNotPresent');
 
 /** Reads the pod's pull secrets. An unreadable one causes only a warning, because the pull may not need it. */
 async function pullSecrets({ pod, sources, event }: PullContext): Promise<Secret[]> {
