@@ -1,4 +1,4 @@
-import { unitsOf } from '../../../api/meta/quantity.ts';
+import { formatQuantity, quantityOf, unitsOf } from '../../../api/meta/quantity.ts';
 import { mainAndSidecars, containerNamed } from '../../../api/pods/containers.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
@@ -8,18 +8,8 @@ import type { Observations } from './observations.ts';
 import { isCritical, type Candidate } from './rank-pods.ts';
 import { amountIn, signals, type Threshold } from './thresholds.ts';
 
-const kibi = 1024;
-
 /** Returns a quantity in Kubernetes' format: `1536Ki`, `2Gi`. */
-export function binaryQuantity(amount: number): string {
-  let value = Math.floor(amount);
-  let unit = 0;
-  while (value >= kibi && value % kibi === 0 && unit < 4) {
-    value /= kibi;
-    unit++;
-  }
-  return `${value}${['', 'Ki', 'Mi', 'Gi', 'Ti'][unit]}`;
-}
+const binaryQuantity = (amount: number): string => formatQuantity(quantityOf(BigInt(Math.floor(amount)), 'BinarySI'));
 
 function usedBy(container: ContainerStats, resource: string): number | undefined {
   if (resource === 'memory') return container.memory?.workingSetBytes;

@@ -103,6 +103,7 @@ void t.test('evictionMessage matches Kubernetes’ wording', (t) => {
     'The node was low on resource: memory. Threshold quantity: 100Mi, available: 90Mi. ' +
       'Container c was using 3Mi, request is 1Mi, has larger consumption of memory. ',
   );
+  t.match(evictionMessage(candidate, threshold, memoryFree(1000)), /available: 1k\. /);
   const blames = (spec: Partial<PodSpec>): boolean =>
     evictionMessage({ ...candidate, pod: pod('p', { containers: [], ...spec }) }, threshold, {}).includes(
       'Container c',
