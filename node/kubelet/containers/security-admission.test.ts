@@ -37,6 +37,12 @@ void t.test('securityFailure refuses settings that the node cannot enforce, with
       'not enabled on the host',
     ],
     [
+      'AppArmor of an ephemeral container',
+      { ephemeralContainers: [{ name: 'e', securityContext: appArmor('Localhost') }] },
+      'AppArmor',
+      'not enabled on the host',
+    ],
+    [
       'supplementalGroupsPolicy Strict',
       { securityContext: { supplementalGroupsPolicy: 'Strict' } },
       'SupplementalGroupsPolicyNotSupported',

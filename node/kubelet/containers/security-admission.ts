@@ -1,3 +1,4 @@
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { AppArmorProfile, Container, Pod } from '../../../api/types/core-v1.ts';
 import { safeSysctls } from '../../../api/pods/safe-sysctls.ts';
 import type { Failure } from '../plan/pod-record.ts';
@@ -40,8 +41,7 @@ export const appArmorOf = ({ spec }: Pod, { securityContext }: Container): AppAr
   securityContext?.appArmorProfile ?? spec?.securityContext?.appArmorProfile;
 
 function wantsAppArmor(pod: Pod): boolean {
-  const { containers = [], initContainers = [] } = pod.spec ?? {};
-  const profiles = [...containers, ...initContainers].map((container) => appArmorOf(pod, container));
+  const profiles = allContainers(pod).map((container) => appArmorOf(pod, container));
   return profiles.some((profile) => profile !== undefined && profile.type !== 'Unconfined');
 }
 
