@@ -4,6 +4,7 @@ import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { nodes, pods as podResource } from '../../client/resources.ts';
 import type { Lister } from '../../client/types.ts';
+import { sharesOf } from './cgroups/cgroup-limits.ts';
 import { PodCgroups } from './cgroups/pod-cgroups.ts';
 import { UsageHistory } from './history/usage-history.ts';
 import { Housekeeping } from './housekeeping/housekeeping.ts';
@@ -112,6 +113,6 @@ export function podCgroupsOf(
   if (isSimulated || !settings.cgroupsPerQOS) return undefined;
   const { cpu, memory } = amountsOf(resources.allocatable);
   const isEnforced = settings.enforceNodeAllocatable.includes('pods');
-  const allPods = isEnforced ? { cpuShares: Math.floor(((cpu ?? 0) * 1024) / 1000), memoryBytes: memory } : undefined;
+  const allPods = isEnforced ? { cpuShares: sharesOf(cpu ?? 0), memoryBytes: memory } : undefined;
   return new PodCgroups({ ...cgroups, log, pidsMax: settings.podPidsLimit, allPods, pods });
 }

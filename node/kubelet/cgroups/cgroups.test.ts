@@ -2,6 +2,9 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
+import { defaultSettings } from '../configuration/fields.ts';
+import { podCgroupsOf } from '../kubelet-services.ts';
+import type { KubeletEnvironment } from '../surroundings.ts';
 import { limitFiles, podCgroupLimits } from './cgroup-limits.ts';
 import { podCgroupPath, systemdSliceOf } from './cgroup-names.ts';
 import { PodCgroups } from './pod-cgroups.ts';
@@ -88,4 +91,17 @@ void t.test('a pod gets its old limits back after a partly failed resize', async
   rmSync(folder, { recursive: true });
   await resize(both);
   t.equal(readFileSync(`${folder}/cpu.max`, 'utf8'), '50000 100000', 'also after the runtime has removed the cgroup');
+});
+
+void t.test('the CPU weight of all pods stays in the kernel’s range on a machine with many CPUs', async (t) => {
+  const root = t.testdir();
+  const roots = { isUnified: true, folders: new Map([['cpu', root]]), all: [root] };
+  const node = {
+    settings: defaultSettings,
+    resources: { allocatable: { cpu: '384' } },
+    cgroups: { roots, driver: 'cgroupfs' },
+    log: silentLog,
+  };
+  await podCgroupsOf(node as unknown as KubeletEnvironment, () => [])?.prepare(pod([container(both, both)]));
+  t.equal(readFileSync(`${root}/kubepods/cpu.weight`, 'utf8'), '10000');
 });
