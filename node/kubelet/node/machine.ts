@@ -1,7 +1,8 @@
 import { statfs } from 'node:fs/promises';
-import { arch, cpus, hostname, machine, release, totalmem, type } from 'node:os';
+import { cpus, hostname, machine, release, totalmem, type } from 'node:os';
 import { createHash } from 'node:crypto';
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
+import { thisPlatform } from '../../images/manifest.ts';
 import { hasLoopDevices } from '../volumes/loop-device.ts';
 
 /** Facts about a node's machine. */
@@ -21,8 +22,6 @@ export interface Machine {
   readonly hasLoopDevices: boolean;
 }
 
-const goArchitectures: Record<string, string> = { x64: 'amd64', ia32: '386', arm64: 'arm64', arm: 'arm' };
-
 /** Returns a stable substitute for a machine id or boot id that the system does not provide. */
 const derivedId = (): string => createHash('sha256').update(`${hostname()} ${machine()}`).digest('hex').slice(0, 32);
 
@@ -35,7 +34,7 @@ export async function readMachine(dataDir: string): Promise<Machine> {
   const disk = await statfs(dataDir);
   return {
     hostname: hostname().toLowerCase(),
-    architecture: goArchitectures[arch()] ?? arch(),
+    architecture: thisPlatform().architecture,
     operatingSystem: type().toLowerCase(),
     kernelVersion: release(),
     osImage: osImage(),
