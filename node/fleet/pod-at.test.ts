@@ -34,6 +34,14 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
       state: { running: {} },
       restarts: 0,
     },
+    {
+      name: 'a shell that waits for input',
+      pod: podOf({ containers: [{ name: 'c', image: 'busybox', stdin: true }] }),
+      atS: 9,
+      phase: 'Running',
+      state: { running: {} },
+      restarts: 0,
+    },
     { name: 'before a crash', pod: crashing, atS: 3, phase: 'Running', state: { running: {} }, restarts: 0, nextS: 5 },
     {
       name: 'the first restart comes at once',
@@ -121,4 +129,9 @@ void t.test('the back-off of a container that crashes every 400 s stays at five 
     const { last, previous } = runsUntil({ exit: { code: 1, afterMs: 400_000 } }, () => true, 0, hours * 3_600_000);
     t.equal(last.startedMs - (previous?.endedMs ?? 0), 300_000);
   }
+});
+
+void t.test('a back-off’s message shows fractions of a second, as Go does', async (t) => {
+  const moment = { ...podAt(crashing, 0, 11_000, []), restarts: new Map([['c', { delayMs: 1500, updatedMs: 5000 }]]) };
+  t.match(statusOf(crashing, moment, 11_000).containerStatuses?.[0]?.state?.waiting?.message, /^back-off 1\.5s /);
 });

@@ -9,7 +9,7 @@ import { backoffLeftMs, nextBackoff, restartDelayMsMax, type BackoffEntry } from
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { asStored } from '../../base/time/stored-times.ts';
-import { exitCodeSigkill, exitCodeStartError, ownCommandOf, simulatedProcess } from '../simulator/simulated-process.ts';
+import { argvOf, exitCodeSigkill, exitCodeStartError, simulatedProcess } from '../simulator/simulated-process.ts';
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
 /**
@@ -69,9 +69,8 @@ export function runsUntil(
 }
 
 export function processOf(pod: Pod, container: Container): SimulatedProcess {
-  const argv = [...(container.command ?? []), ...(container.args ?? [])];
   const process = simulatedProcess(
-    argv.length > 0 ? argv : ownCommandOf(container.image ?? ''),
+    argvOf(container, container.image ?? ''),
     simulationOf(pod.metadata?.annotations ?? {}, container.name),
     runsToCompletion(pod, container),
   );

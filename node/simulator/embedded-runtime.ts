@@ -14,9 +14,9 @@ import { keptConfig, recordsOf, type EarlierPod } from './earlier-pod.ts';
 import { ImageStore } from './image-store.ts';
 import { PodAddresses } from '../cri/pod-addresses.ts';
 import {
+  argvOf,
   exitCodeSigkill,
   exitCodeStartError,
-  ownCommandOf,
   runsToCompletionAnnotation,
   simulatedBecauseAnnotation,
   simulatedProcess,
@@ -294,7 +294,7 @@ export class EmbeddedRuntime {
     const annotations = { ...this.sandboxes.get(container.sandboxId)?.config.annotations, ...config.annotations };
     const image = config.image.userSpecifiedImage || config.image.image;
     const configuredArgv = [...(config.command ?? []), ...(config.args ?? [])];
-    const argv = configuredArgv.length === 0 && !config.stdin ? ownCommandOf(image) : configuredArgv;
+    const argv = argvOf(config, image);
     const runsToCompletion = config.annotations[runsToCompletionAnnotation] === 'true';
     const process = simulatedProcess(argv, simulationOf(annotations, config.metadata.name), runsToCompletion);
     return { ...process, lines: loggedLines(process, configuredArgv, image, annotations[simulatedBecauseAnnotation]) };

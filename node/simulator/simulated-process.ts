@@ -16,6 +16,7 @@
  *     ready=false          its readiness probes fail (started=false, live=false likewise)
  */
 import { parseDurationMs, simulateAnnotation } from '../../api/pods/simulation.ts';
+import type { Container } from '../../api/types/core-v1.ts';
 
 export interface SimulatedProcess {
   /** undefined if it runs until it is stopped */
@@ -160,10 +161,14 @@ const shellImages = new Set(
 );
 
 /**
- * Guesses an image's default command from the image name, such as `sh` for `docker.io/library/busybox:1.36`. Returns []
- * for an unknown image.
+ * Returns a container's command with its arguments. Without either, guesses the command from the image name, such as
+ * `sh` for `docker.io/library/busybox:1.36`. Returns [] for an unknown image, or if `stdin` keeps a shell open.
  */
-export function ownCommandOf(image: string): string[] {
+export function argvOf(
+  { command = [], args = [], stdin }: Pick<Container, 'command' | 'args' | 'stdin'>,
+  image: string,
+): string[] {
+  if (command.length + args.length > 0 || stdin) return [...command, ...args];
   const name = baseName(image).replace(/[:@].*$/, '');
   if (shellImages.has(name)) return ['sh'];
   return name === 'pause' ? ['pause'] : [];
