@@ -39,7 +39,7 @@ export function withTopFolders(mounts: readonly MachineMount[], names: readonly 
 }
 
 /** The kernel's virtual file systems. They are not made read-only, because containers need them as they are. */
-const ofKernel = ['/proc', '/sys', '/dev'];
+export const ofKernel = ['/proc', '/sys', '/dev'];
 
 /** Returns the mounts to make read-only, so that a node cannot change this machine. */
 export const mountsToProtect = (mounts: readonly MachineMount[]): MachineMount[] =>

@@ -149,9 +149,9 @@ export class KubeletServer {
       const parts = url.pathname.split('/').filter(Boolean).map(decodeURIComponent);
       const asked = { options: { ...this.#options, ...node }, request, response, parts, query: url.searchParams };
       const handler = handlers.get(parts[0] ?? '');
-      const isStream = streamOpeners.has(parts[0] ?? '');
-      if (isStream && upgrade !== undefined) await stream(asked, upgrade.socket, upgrade.head);
-      else if (isStream) answerText(response, 400, 'Upgrade request required');
+      const open = streamOpeners.get(parts[0] ?? '');
+      if (open && upgrade !== undefined) await stream(open, asked, upgrade.socket, upgrade.head);
+      else if (open) answerText(response, 400, 'Upgrade request required');
       else if (handler === undefined) answerText(response, 404, '404 page not found\n');
       else await handler(asked);
     } catch (error) {

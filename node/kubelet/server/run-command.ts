@@ -1,6 +1,5 @@
 import { answerText, type KubeletRequest } from './kubelet-request.ts';
-import { runtimeIdOf } from './log-container.ts';
-import { runningContainer } from './streaming.ts';
+import { runningIdOf } from './streaming.ts';
 
 const timeoutSeconds = 0;
 
@@ -17,12 +16,11 @@ export async function run({ options, request, response, parts, query }: KubeletR
     answerText(response, 404, 'pod does not exist');
     return;
   }
-  const container = runningContainer(pod, name);
-  if (container === undefined) {
+  const containerId = runningIdOf(pod, name);
+  if (containerId === undefined) {
     answerText(response, 500, `container not found (${JSON.stringify(name)})`);
     return;
   }
-  const containerId = runtimeIdOf(container.containerID ?? '');
   const cmd = (query.get('cmd') ?? '').split(' ');
   const answer = await options.cri.call('ExecSync', { containerId, cmd, timeout: timeoutSeconds });
   const output = Buffer.concat([answer.stdout, answer.stderr]);

@@ -1,15 +1,15 @@
 /** Serves exec, attach and portForward: asks the runtime for a streaming URL, and proxies the client to that URL. */
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { allContainers, allContainerStatuses } from '../../../api/pods/containers.ts';
-import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { allContainers } from '../../../api/pods/containers.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { sandboxState } from '../../cri/types.ts';
 import { podLabels } from '../plan/observed-pod.ts';
 import { type KubeletRequest, type ServedNode, answerText } from './kubelet-request.ts';
-import { runtimeIdOf } from './log-container.ts';
+import { containerStatusOf, runtimeIdOf } from './log-container.ts';
 
 const runtimeTimeoutMs = 30_000;
 
@@ -36,8 +36,11 @@ async function podOf(node: ServedNode, [, namespace = '', name = '']: readonly s
   return pod;
 }
 
-export const runningContainer = (pod: Pod, name: string): ContainerStatus | undefined =>
-  allContainerStatuses(pod).find((each) => each.name === name && each.state?.running !== undefined);
+/** Returns the runtime's id of a container. Undefined unless the container is running. */
+export function runningIdOf(pod: Pod, name: string): string | undefined {
+  const status = containerStatusOf(pod, name);
+  return status?.state?.running && runtimeIdOf(status.containerID ?? '');
+}
 
 interface Streams {
   readonly stdin: boolean;
@@ -65,24 +68,22 @@ type Opener = (request: Pick<KubeletRequest, 'options' | 'parts' | 'query'>) => 
 const openExec: Opener = async ({ options, parts, query }) => {
   const streams = streamsOf(query);
   const name = parts[3] ?? '';
-  const container = runningContainer(await podOf(options, parts), name);
-  if (container === undefined) throw new StreamingError(500, `container not found (${JSON.stringify(name)})`);
-  const containerId = runtimeIdOf(container.containerID ?? '');
+  const containerId = runningIdOf(await podOf(options, parts), name);
+  if (containerId === undefined) throw new StreamingError(500, `container not found (${JSON.stringify(name)})`);
   return (await options.cri.call('Exec', { containerId, cmd: query.getAll('command'), ...streams })).url;
 };
 
 const openAttach: Opener = async ({ options, parts, query }) => {
   const pod = await podOf(options, parts);
   const name = parts[3] ?? '';
-  const container = runningContainer(pod, name);
-  if (container === undefined) {
+  const containerId = runningIdOf(pod, name);
+  if (containerId === undefined) {
     const full = `${pod.metadata?.name}_${pod.metadata?.namespace}`;
     throw new StreamingError(500, `container ${name} not found in pod ${full}`);
   }
   // the container's spec, not the request, decides whether its process has a terminal
   const tty = allContainers(pod).find((each) => each.name === name)?.tty === true;
   const streams = { ...streamsOf(query), tty };
-  const containerId = runtimeIdOf(container.containerID ?? '');
   const request = { containerId, ...streams, stderr: streams.stderr && !tty };
   return (await options.cri.call('Attach', request)).url;
 };
@@ -121,12 +122,7 @@ async function urlOf(open: Opener, request: KubeletRequest): Promise<string | un
 }
 
 /** Connects the client with the runtime. Both speak SPDY or WebSocket, so all bytes pass unchanged. */
-export async function stream(request: KubeletRequest, socket: Socket, head: Buffer): Promise<void> {
-  const open = streamOpeners.get(request.parts[0] ?? '');
-  if (open === undefined) {
-    answerText(request.response, 404, '404 page not found\n');
-    return;
-  }
+export async function stream(open: Opener, request: KubeletRequest, socket: Socket, head: Buffer): Promise<void> {
   const url = await urlOf(open, request);
   if (url === undefined) return;
   const answer = await dialUpgrade({

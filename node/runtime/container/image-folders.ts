@@ -3,7 +3,7 @@ import { chmod, chown, lstat, mkdir } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 import { undeclaredIn } from '../../images/undeclared-folders.ts';
-import { isAtOrBelow } from '../../namespaces/machine-mounts.ts';
+import { isAtOrBelow, ofKernel } from '../../namespaces/machine-mounts.ts';
 import { pathInRoot } from '../bundle/path-in-root.ts';
 
 /** Returns undefined if the path is missing, or passes through a symlink. */
@@ -30,8 +30,6 @@ export async function inheritFolders(root: string, layers: readonly string[]): P
     if (seen.mode !== declared.mode) await chmod(join(root, path), declared.mode & 0o7777);
   }
 }
-
-const ofKernel = ['/dev', '/proc', '/sys'];
 
 /**
  * Creates the folders that an image declares as VOLUME, and returns mounts that keep them writable under a read-only
