@@ -26,8 +26,8 @@ function methodNamed(name: string): CriMethod {
 
 /**
  * `endpoint` is a URL such as `unix:///run/containerd/containerd.sock`. The client connects on first use, and
- * reconnects if the connection is lost. `ownClient` selects our own gRPC client instead of grpc-js. Calls during
- * startup set this option, because grpc-js is slow to load.
+ * reconnects if the connection is lost. `ownClient` selects our own gRPC client instead of grpc-js. Use it for
+ * calls during startup, because grpc-js is slow to load.
  */
 export function createCriClient(
   endpoint: string,

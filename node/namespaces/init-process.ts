@@ -87,14 +87,14 @@ export class InitProcess {
       const { pid, started } = JSON.parse(readFileSync(this.#knownFile, 'utf8')) as Known;
       return processStartOf(pid) === started && processStateOf(pid) !== 'gone' ? pid : undefined;
     } catch (error) {
-      // a power failure can leave the record empty, and no process survives that
+      // a power failure can leave the record empty, but it also ends the process
       return error instanceof SyntaxError ? undefined : undefinedIfMissing(error);
     }
   }
 
   /**
    * Recreates the folder with the init process's script. If `program` is a function, it is called once the folder
-   * exists, so it may add files there. Throws if the process may still run, because only the folder can find it.
+   * exists, so it may add files there. Throws if the process may still run, because the folder has the only record of its PID.
    */
   prepare(program: string | (() => string)): void {
     if (this.#readPid() !== undefined) throw new Error(`the init process of ${this.folder} is still running`);

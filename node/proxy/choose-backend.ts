@@ -25,7 +25,7 @@ interface Attempt {
   readonly fallback?: (() => ServiceBackend) | undefined;
 }
 
-/** The fallback is permanent and slower, so a passing failure must not select it. */
+/** The fallback is permanent and slower, so a single temporary failure must not select it. */
 const failuresMax = 3;
 
 /** Wraps a backend, and switches to the fallback if the backend's first `failuresMax` writes fail. */
@@ -112,7 +112,7 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
 /** Removes the rules of an earlier proxy that ran in iptables mode. */
 const removeOldRules = (): Promise<void> => removeIptablesRules(servicesFrame, policiesFrame);
 
-/** Removes the routes of a killed userspace proxy, with which this node would keep claiming the Services' addresses. */
+/** Removes the routes of a killed userspace proxy. Otherwise this node would still treat Service addresses as local. */
 const removeRoutes = async (): Promise<void> => (isInstalled('ip') ? routeExactly(new Set()) : undefined);
 
 /** Removes the rules and routes of all proxies in this network namespace. */

@@ -142,7 +142,7 @@ export async function tryEndpoints<T>(
         refusal = new ImageError(code, `${message} (${endpoint.loginNote})`, { cause: error });
         continue;
       }
-      // go on only if this endpoint is unavailable: the next one may be the same registry over HTTPS instead of HTTP
+      // continue only if this endpoint is unavailable. The next may be the same registry over HTTPS instead of HTTP
       if (code !== 'unavailable') throw (code === 'unauthorized' ? refusal : undefined) ?? error;
       reasons.add(message);
     }

@@ -136,7 +136,7 @@ export class NodeAgent {
     }
   }
 
-  /** Reads the node from an API server's cache, as Kubernetes' kubelet does. That costs the store's members no work. */
+  /** Reads the node from an API server's cache, as Kubernetes' kubelet does. That avoids a read from the store. */
   async #current(name: string): Promise<Node> {
     const { client } = this.#options;
     try {

@@ -39,7 +39,7 @@ const retryMsMax = 10_000;
 
 /**
  * Plans the next try to create a sandbox or a container. The delay grows slowly, so that a pod starts soon after a
- * quick fix. It ends at Kubernetes' 10 s, because each try may start programs and mount file systems.
+ * quick fix. The delay is capped at Kubernetes' 10 s, because each try may start programs and mount file systems.
  */
 export function nextRetry(last: Retry | undefined, firstMs: number, nowMs: number): Retry {
   const delayMs = last?.delayMs === undefined ? firstMs : Math.min(retryMsMax, Math.round(last.delayMs * 1.1));

@@ -40,7 +40,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
-/** Call it once the open file has been rotated. Returns the parts that were rotated after that file; usually none. */
+/** Returns the parts that are newer than the open file; usually none. The open file must have been rotated already. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));

@@ -45,7 +45,7 @@ export class IptablesTables {
   }
 }
 
-/** The errors of an iptables that is missing, or that the kernel refuses. It cannot have written any rules. */
+/** These errors mean that iptables is missing or that the kernel refuses it, so there are no rules to remove. */
 const unusable = /ENOENT|not supported|does not exist|insmod|invalid argument|permission denied|not permitted/i;
 
 /** Removes the chains and hooks that `frames` name from this network namespace, whichever process wrote them. */

@@ -32,7 +32,7 @@ const nameAttempts = 250;
 /** Waits for the terminal's device path, because a client may request a resize before the terminal exists. */
 export async function terminalNameIn(file: string): Promise<string | undefined> {
   for (let attempt = 0; attempt < nameAttempts; attempt++) {
-    const text = await readTextOrEmpty(file).catch(() => ''); // a shortage may be over at the next attempt
+    const text = await readTextOrEmpty(file).catch(() => ''); // out of descriptors or memory: try again
     if (text.endsWith('\n')) return text.trim();
     await sleep(20);
   }

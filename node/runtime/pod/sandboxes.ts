@@ -126,7 +126,7 @@ export class Sandboxes {
     await this.#releaseNamespaces(record.id, addressesOf(record));
     record.state = sandboxState.notReady;
     record.ip = '';
-    // on a full disk, go on: the next runtime process finds the namespaces gone, and stops the sandbox again
+    // a failed save is harmless: the next runtime process finds the namespaces gone, and stops the sandbox again
     await saveRecord(join(this.#options.folder, record.id), record).catch((error: unknown) => {
       this.#options.log.error({ err: error, sandbox: record.id }, 'cannot save the state of a stopped sandbox');
     });

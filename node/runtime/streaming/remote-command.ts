@@ -99,7 +99,7 @@ async function passOutput(from: Readable, to: Writable | undefined, onTooMuch: (
   };
   if (to.destroyed) discard();
   else from.pipe(to.once('close', discard), { end: false });
-  await finished(from).catch(() => {}); // the exit code is the result
+  await finished(from).catch(() => {}); // ignore read errors: the client gets the exit code
 }
 
 /**

@@ -311,7 +311,7 @@ export class CsiVolumes {
     await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
     if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // fails if other pods use it
     const name = uniqueVolumeName(driverName, volumeId);
-    // a damaged record in a folder of the same name may belong to another user of the staged volume
+    // another pod with a damaged vol_data.json for this volume may still use it, so fail instead of unstaging it
     const needed = stagingTargetPath === '' ? undefined : basename(folder);
     const isLastUser = !(await this.#recorded(folder, needed)).has(name);
     if (isLastUser && stagingTargetPath !== '') {
