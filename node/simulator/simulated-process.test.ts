@@ -1,7 +1,7 @@
 import t from 'tap';
 import { cpuMs } from '../../base/testing/effort.ts';
 import { parseDurationMs, simulationOf } from '../../api/pods/simulation.ts';
-import { ownCommandOf, simulatedProcess } from './simulated-process.ts';
+import { argvOf, simulatedProcess } from './simulated-process.ts';
 import { withoutDelays } from './without-delays.ts';
 
 const cases: [name: string, argv: string[], exit: { code: number; afterMs: number } | undefined, lines?: string[]][] = [
@@ -60,7 +60,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['sleep for ever', ['sleep', 'infinity'], undefined],
   ['an endless loop', ['sh', '-c', 'while true; do date; sleep 5; done'], undefined],
   ['tail -f', ['tail', '-f', '/dev/null'], undefined],
-  ['pause', ownCommandOf('registry.k8s.io/pause:3.10'), undefined],
+  ['pause', argvOf({}, 'registry.k8s.io/pause:3.10'), undefined],
 ];
 for (const [name, argv, exit] of completing) {
   void t.test(`simulatedProcess guesses the exit in a container that runs to completion: ${name}`, (t) => {
@@ -77,16 +77,16 @@ void t.test('simulatedProcess reads long scripts quickly', (t) => {
   t.end();
 });
 
-void t.test('ownCommandOf recognizes images whose default command is a shell', (t) => {
+void t.test('argvOf recognizes images whose default command is a shell', (t) => {
   const shells = [
     'busybox',
     'docker.io/library/alpine:3',
     'registry.example:5000/x/busybox:1.37.0-2',
     'ubuntu@sha256:ab',
   ];
-  for (const image of shells) t.strictSame(ownCommandOf(image), ['sh'], image);
-  for (const image of ['nginx', 'busybox/server:1', 'my-alpine']) t.strictSame(ownCommandOf(image), [], image);
-  t.strictSame(simulatedProcess(ownCommandOf('busybox')).exit, { code: 0, afterMs: 0 });
+  for (const image of shells) t.strictSame(argvOf({}, image), ['sh'], image);
+  for (const image of ['nginx', 'busybox/server:1', 'my-alpine']) t.strictSame(argvOf({}, image), [], image);
+  t.strictSame(simulatedProcess(argvOf({}, 'busybox')).exit, { code: 0, afterMs: 0 });
   t.end();
 });
 
