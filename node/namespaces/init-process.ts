@@ -94,7 +94,7 @@ export class InitProcess {
 
   /**
    * Recreates the folder with the init process's script. If `program` is a function, it is called once the folder
-   * exists, so it may add files there. Throws if the process may still run, because the folder has the only record of its PID.
+   * exists, so it may add files there. Throws if the process may still run, because its PID is in the folder.
    */
   prepare(program: string | (() => string)): void {
     if (this.#readPid() !== undefined) throw new Error(`the init process of ${this.folder} is still running`);
