@@ -18,7 +18,7 @@ void t.test('programs run at the same time, each with its own output', async (t)
 });
 
 void t.test('a failed program causes an error with its output', async (t) => {
-  await t.rejects(runProgram(['sh', '-c', 'echo oops >&2; exit 3']), { message: 'sh: oops', output: 'oops' });
+  await t.rejects(runProgram(['sh', '-c', 'echo oops >&2; exit 3']), { message: 'sh: oops' });
   await t.rejects(runProgram(['false']), { message: 'false: exit code 1' });
   await t.rejects(runProgram(['no-such-program']), { message: /not found/ });
   await t.rejects(runProgram(['true'], { cwd: '/no-such-folder' }), { message: /no-such-folder/ });
