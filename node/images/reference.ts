@@ -1,3 +1,4 @@
+import { splitImageName } from '../../base/text/image-name.ts';
 import { isDigest } from './digest.ts';
 import { ImageError } from './image-error.ts';
 
@@ -20,16 +21,6 @@ function invalid(reference: string, reason: string): ImageError {
   return new ImageError('invalid', `not an image name: ${JSON.stringify(reference.slice(0, 300))} ${reason}`);
 }
 
-/** Splits a name without tag and digest, and does not check it. */
-export function splitName(path: string): Pick<ImageReference, 'registry' | 'repository'> {
-  const slash = path.indexOf('/');
-  const first = path.slice(0, Math.max(slash, 0));
-  const hasRegistry = /[.:]/.test(first) || first === 'localhost' || first !== first.toLowerCase();
-  const registry = hasRegistry ? first.replace(/^index\.docker\.io$/, 'docker.io') : 'docker.io';
-  const rest = hasRegistry ? path.slice(slash + 1) : path;
-  return { registry, repository: registry === 'docker.io' && !rest.includes('/') ? `library/${rest}` : rest };
-}
-
 /** Parses an image name. Follows the grammar of Docker and containerd, but accepts only sha256 digests. */
 export function parseReference(reference: string): ImageReference {
   const at = reference.indexOf('@');
@@ -40,7 +31,7 @@ export function parseReference(reference: string): ImageReference {
   const hasTag = colon > named.lastIndexOf('/');
   const tag = hasTag ? named.slice(colon + 1) : 'latest';
   if (!tagPattern.test(tag)) throw invalid(reference, 'has a malformed tag');
-  const { registry, repository } = splitName(hasTag ? named.slice(0, colon) : named);
+  const { registry, repository } = splitImageName(hasTag ? named.slice(0, colon) : named);
   if (!registryPattern.test(registry)) throw invalid(reference, 'has a malformed registry');
   if (!repository.split('/').every((component) => componentPattern.test(component))) {
     throw invalid(reference, 'has a malformed repository: use lowercase letters, digits and separators');

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { splitImageName } from '../../base/text/image-name.ts';
 import type { Image } from '../cri/types.ts';
 
 /** The made-up size that is reported for every image. The embedded runtime stores no image data. */
@@ -7,12 +8,9 @@ const imageSizeBytes = 1_000_000;
 /** Returns containerd's form of a name: `nginx` → `docker.io/library/nginx:latest`. A digest is kept. */
 export function normalizedReference(reference: string): string {
   const [named = '', digest] = reference.split('@');
-  const slash = named.indexOf('/');
-  const host = slash < 0 ? '' : named.slice(0, slash);
-  const hasHost = /[.:]/.test(host) || host === 'localhost';
-  const path = hasHost ? named : `docker.io/${slash < 0 ? 'library/' : ''}${named}`;
-  if (digest !== undefined) return `${withoutTag(path)}@${digest}`;
-  return hasTag(path) ? path : `${path}:latest`;
+  const { registry, repository } = splitImageName(withoutTag(named));
+  const tag = hasTag(named) ? named.slice(named.lastIndexOf(':')) : ':latest';
+  return `${registry}/${repository}${digest === undefined ? tag : `@${digest}`}`;
 }
 
 const hasTag = (path: string): boolean => path.lastIndexOf(':') > path.lastIndexOf('/');

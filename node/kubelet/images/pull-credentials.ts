@@ -1,9 +1,9 @@
 /** Finds the credentials for an image in a pod's pull secrets, by the rules of Docker's configuration file. */
+import { splitImageName } from '../../../base/text/image-name.ts';
 import { compareText } from '../../../api/meta/go-text.ts';
 import { decodeShape, type Decoded, type Shape } from '../../../base/json-shape.ts';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import type { AuthConfig } from '../../cri/types.ts';
-import { splitName } from '../../images/reference.ts';
 import { secretData } from '../sources/pod-sources.ts';
 
 /** `auth` is `username:password` in base64, and overrides the other two. */
@@ -14,7 +14,7 @@ type Logins = Readonly<Record<string, Login>>;
 /** Returns the full name without a tag: `docker.io/library/nginx` for `nginx:1`. */
 export function repositoryOf(image: string): string {
   const [named = ''] = image.split('@');
-  const { registry, repository } = splitName(named.replace(/:[^/:]*$/, ''));
+  const { registry, repository } = splitImageName(named.replace(/:[^/:]*$/, ''));
   return `${registry}/${repository}`;
 }
 
