@@ -1,4 +1,5 @@
 /** A failed webhook call. The messages are those of Go's HTTP client and client-go. */
+import { genericStatus } from './generic-status.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 
 export class WebhookCallFailure extends Error {
@@ -49,23 +50,8 @@ export function connectionErrorText(error: NodeJS.ErrnoException, host: string, 
   }
 }
 
-const statusTexts: Readonly<Record<number, string>> = {
-  400: 'the server rejected our request for an unknown reason',
-  401: 'the server has asked for the client to provide credentials',
-  403: 'forbidden',
-  404: 'the server could not find the requested resource',
-  405: 'the server does not allow this method on the requested resource',
-  409: 'the server reported a conflict',
-  422: 'the server rejected our request due to an error in our request',
-  429: 'the server has received too many requests and has asked us to try again later',
-  503: 'the server is currently unable to handle the request',
-  504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
-};
 const shownCharactersMax = 2048;
 
 /** Describes an unsuccessful response. */
 export const refusalText = (code: number, body: string): string =>
-  statusTexts[code] ??
-  (code >= 500
-    ? `an error on the server (${JSON.stringify(body.trim().slice(0, shownCharactersMax) || 'unknown')}) has prevented the request from succeeding`
-    : `the server responded with the status code ${code} but did not return more information`);
+  code === 403 ? 'forbidden' : genericStatus(code, body.trim().slice(0, shownCharactersMax) || 'unknown')[1];

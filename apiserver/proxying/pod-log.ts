@@ -1,3 +1,4 @@
+import { genericStatus } from '../egress/generic-status.ts';
 import {
   newBadRequest,
   newInternalError,
@@ -78,21 +79,12 @@ async function beginningOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   return Buffer.concat(chunks).toString('utf8', 0, errorBytesMax);
 }
 
-const reasons: Readonly<Record<number, readonly [reason: string, message: string]>> = {
-  401: ['Unauthorized', 'the server has asked for the client to provide credentials'],
-  403: ['Forbidden', ''],
-  404: ['NotFound', 'the server could not find the requested resource'],
-  422: ['Invalid', 'the server rejected our request due to an error in our request'],
-  503: ['ServiceUnavailable', 'the server is currently unable to handle the request'],
-};
-
 /** Converts a kubelet's error as kube-apiserver does. */
 function refusal(code: number, text: string, name: string): StatusError {
   if (code === 500) return newInternalError(text);
   if (code === 400) return newBadRequest(text);
-  const unknown = `the server responded with the status code ${code} but did not return more information`;
-  const [reason, knownMessage] = reasons[code] ?? ['', unknown];
+  const [reason, why] = genericStatus(code, text);
   // the space after `(` is intended: kube-apiserver's message has an empty verb there
-  const message = `${knownMessage === '' ? text : knownMessage} ( pods/log ${name})`;
+  const message = `${why} ( pods/log ${name})`;
   return new StatusError(code, reason, message, { name, kind: 'pods/log' });
 }
