@@ -31,8 +31,8 @@ function waitsForCloud(values: FlagValues): boolean {
 function labelsFrom(list: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     list.map((item) => {
-      const [key = '', value] = item.split('=');
-      if (value === undefined) throw new UserError(`--node-labels: "${item}" is not key=value`);
+      const [key = '', value, more] = item.split('=');
+      if (value === undefined || more !== undefined) throw new UserError(`--node-labels: "${item}" is not key=value`);
       return [key, value];
     }),
   );
