@@ -1,3 +1,4 @@
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { Endpoints, Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -64,7 +65,7 @@ export function kubernetesSlices(servers: readonly ServerAddress[]): KubeObject[
       metadata: {
         name: index === 0 ? name : `${name}-${port}`,
         namespace,
-        labels: { 'kubernetes.io/service-name': name },
+        labels: { [serviceNameLabel]: name },
       },
       addressType: familyOf(hosts[0] ?? ''),
       endpoints: hosts.map((host) => ({ addresses: [host], conditions: { ready: true } })),

@@ -1,3 +1,4 @@
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { beatTimeMs, rfc3339, systemClock } from '../../base/clock.ts';
@@ -167,7 +168,7 @@ export class ServerPresence {
     const names = new Set(wanted.map(({ metadata }) => metadata?.name));
     const { namespace, name } = kubernetesServiceKey;
     for (const { key, object } of Array.from(slices.store.cache.range(`${slices.prefix}${namespace}/${name}`))) {
-      const isOurs = object.metadata?.labels?.['kubernetes.io/service-name'] === name;
+      const isOurs = object.metadata?.labels?.[serviceNameLabel] === name;
       if (!isOurs || names.has(object.metadata?.name)) continue;
       await slices.store.update(key, () => ({ object: 'delete' }));
     }

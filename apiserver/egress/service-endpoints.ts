@@ -1,9 +1,8 @@
 /** Finds the ready endpoints of a Service. */
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { DialRefused, type Egress } from './egress.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-
-const serviceNameLabel = 'kubernetes.io/service-name';
 
 export interface ReadyEndpoint {
   readonly endpoint: Endpoint;

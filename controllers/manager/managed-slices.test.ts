@@ -1,6 +1,7 @@
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
-import { managedByLabel, serviceNameLabel } from './endpointslice/plan.ts';
+import { managedByLabel } from './endpointslice/plan.ts';
 import { ManagedSlices } from './managed-slices.ts';
 
 void t.test('a deleted slice that a finalizer keeps does not hold up its Service', async (t) => {

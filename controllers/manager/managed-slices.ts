@@ -1,10 +1,11 @@
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { isNamespaceTerminating } from '../../client/api-errors.ts';
 import { deleteByUid } from '../../client/delete-by-uid.ts';
 import { endpointSlices } from '../../client/resources.ts';
 import { controllerOf, type Informer, type KubeObject, type ResourceClient } from '../../client/types.ts';
 import { splitKey, type ControllerContext } from './controller-context.ts';
-import { managedByLabel, serviceNameLabel, type SlicePlan } from './endpointslice/plan.ts';
+import { managedByLabel, type SlicePlan } from './endpointslice/plan.ts';
 import { Expectations } from './expectations.ts';
 import type { Enqueue, Source } from './watch.ts';
 

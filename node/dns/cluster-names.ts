@@ -1,4 +1,5 @@
 /** Resolves cluster names according to Kubernetes' DNS specification 1.1.0, with CoreDNS' names for pods. */
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import { isIPv4, isIPv6 } from 'node:net';
 import type { SoaAnswer, SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
 import { formatIp } from '../../api/meta/ip.ts';
@@ -26,8 +27,6 @@ export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
  */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
-/** The label that names the Service of an EndpointSlice. */
-export const serviceLabel = 'kubernetes.io/service-name';
 const version = '1.1.0';
 /** How long clients may cache a record, in seconds. */
 export const ttl = 5;
@@ -165,7 +164,7 @@ function reverseNames(asked: string, address: string, domain: string, source: Na
   const service = source.serviceAt(address)?.metadata;
   if (service !== undefined) return [pointer(nameIn(service.namespace, service.name))];
   const names = source.slicesAt(address).flatMap((slice) => {
-    const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.[serviceLabel]);
+    const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.[serviceNameLabel]);
     return readyEndpointsOf([slice]).flatMap((entry) => (entry.address === address ? [`${entry.host}.${own}`] : []));
   });
   // clients take the first name, so a pod's own host name comes before one derived from its address

@@ -1,3 +1,4 @@
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Log } from '../../base/log.ts';
@@ -6,7 +7,7 @@ import { memoized } from '../../base/memoized.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
-import { clusterIps, serviceLabel, type NameSource } from './cluster-names.ts';
+import { clusterIps, type NameSource } from './cluster-names.ts';
 
 const byService = 'service';
 const byAddress = 'address';
@@ -49,7 +50,7 @@ const smallService = ({ metadata, spec = {}, status }: Service): Service => {
 const smallSlice = ({ metadata, addressType, ports, endpoints }: EndpointSlice): EndpointSlice => {
   const { name, namespace, uid, resourceVersion, labels = {} } = metadata ?? {};
   return {
-    metadata: { name, namespace, uid, resourceVersion, labels: { [serviceLabel]: labels[serviceLabel] ?? '' } },
+    metadata: { name, namespace, uid, resourceVersion, labels: { [serviceNameLabel]: labels[serviceNameLabel] ?? '' } },
     addressType,
     ports: shared(ports),
     endpoints: (endpoints ?? []).map(({ addresses, hostname, conditions }) => ({
@@ -75,9 +76,11 @@ export class KnownNames implements NameSource {
     this.services = this.#factory.informer(services, { transform: smallService });
     this.services.addIndex(byAddress, (service) => clusterIps(service).filter((address) => address !== 'None'));
     this.#slices = this.#factory.informer(endpointSlices, { transform: smallSlice });
-    this.#slices.addIndex(byService, ({ metadata }) => [`${metadata?.namespace}/${metadata?.labels?.[serviceLabel]}`]);
+    this.#slices.addIndex(byService, ({ metadata }) => [
+      `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`,
+    ]);
     this.#slices.addIndex(byAddress, ({ metadata, endpoints }) =>
-      metadata?.labels?.[serviceLabel] ? (endpoints ?? []).flatMap(({ addresses }) => addresses) : [],
+      metadata?.labels?.[serviceNameLabel] ? (endpoints ?? []).flatMap(({ addresses }) => addresses) : [],
     );
     const changed = (): void => void this.revision++;
     const handlers = { added: changed, updated: changed, deleted: changed };

@@ -1,4 +1,5 @@
 /** Installs kernel rules that redirect connections to a Service's address to one of its endpoints. */
+import { serviceNameLabel } from '../../api/meta/annotations.ts';
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -53,7 +54,6 @@ export interface ServiceProxy {
   stop(): Promise<void>;
 }
 
-const serviceNameLabel = 'kubernetes.io/service-name';
 /** A label selector that skips headless Services, whose clients choose a pod themselves. */
 const notHeadless = '!service.kubernetes.io/headless';
 const bySlice = 'service';

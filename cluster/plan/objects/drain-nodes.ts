@@ -1,3 +1,4 @@
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import pLimit from 'p-limit';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
@@ -35,7 +36,7 @@ const namedPodsMax = 10;
 
 /** As with `kubectl drain`, static pods and DaemonSet pods stay until the node stops. */
 const mustLeave = (pod: Pod): boolean =>
-  controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata?.annotations?.['kubernetes.io/config.mirror'] === undefined;
+  controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata?.annotations?.[mirrorAnnotation] === undefined;
 
 async function setCordons(client: KubeClient, names: ReadonlySet<string>, isCordoned: boolean): Promise<void> {
   const { items } = await client.resource(nodes).list();

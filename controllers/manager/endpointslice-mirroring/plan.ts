@@ -1,12 +1,11 @@
-import { lastAppliedAnnotation, triggerAnnotation } from '../../../api/meta/annotations.ts';
+import { serviceNameLabel, lastAppliedAnnotation, triggerAnnotation } from '../../../api/meta/annotations.ts';
 import type { EndpointAddress, Endpoints, EndpointSubset, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { familyOf } from '../../../base/net/ip-block.ts';
 import { endpoints as endpointsResource, endpointSlices } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
 import { endpointAddressOf } from '../endpoint-address.ts';
-import { groupKey, managedByLabel, recycle, sameSlice, serviceNameLabel } from '../endpointslice/plan.ts';
-import type { SlicePlan } from '../endpointslice/plan.ts';
+import { groupKey, managedByLabel, recycle, sameSlice, type SlicePlan } from '../endpointslice/plan.ts';
 
 export const mirroredBy = 'endpointslicemirroring-controller.k8s.io';
 export const addressesPerSubsetMax = 1000;

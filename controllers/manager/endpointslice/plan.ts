@@ -1,3 +1,4 @@
+import { serviceNameLabel } from '../../../api/meta/annotations.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
@@ -25,7 +26,6 @@ function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): E
   return forNodes || forZones ? { ...(forNodes && { forNodes }), ...(forZones && { forZones }) } : undefined;
 }
 
-export const serviceNameLabel = 'kubernetes.io/service-name';
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 export const managedBy = 'endpointslice-controller.k8s.io';
 const headlessLabel = 'service.kubernetes.io/headless';

@@ -1,3 +1,4 @@
+import { serviceNameLabel } from '../../../api/meta/annotations.ts';
 import { everything, matcherOfSet, type LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { CronJob } from '../../../api/types/batch-v1.ts';
@@ -207,7 +208,7 @@ function manualCause(service: Service, cluster: ClusterView): Cause | undefined 
   if (/^(default\/kubernetes|kube-system\/kube-dns)$/.test(`${namespaceOf(service)}/${nameOf(service)}`))
     return undefined;
   const isOwn = ({ metadata, endpoints }: EndpointSlice): boolean =>
-    metadata?.labels?.['kubernetes.io/service-name'] === nameOf(service) && Boolean(endpoints?.length);
+    metadata?.labels?.[serviceNameLabel] === nameOf(service) && Boolean(endpoints?.length);
   if (
     !cluster.knows(sliceKind, namespaceOf(service)) ||
     listOf<EndpointSlice>(cluster, sliceKind, namespaceOf(service)).some(isOwn)
