@@ -2,11 +2,12 @@
 import { DecodeError, decodeStruct } from '../codec/strict.ts';
 import { isObject } from '../../base/json-object.ts';
 import { errorText, invalid, required, type FieldError } from '../meta/field-error.ts';
-import { isDns1035Label, nameIsPathSegment } from '../meta/names.ts';
+import { nameIsPathSegment } from '../meta/names.ts';
 import { validateObjectMeta } from '../meta/object-meta.ts';
 import { TimeError } from '../meta/time.ts';
 import { structOf } from '../schema/schema.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
+import { kindName } from '../validation/field-checks.ts';
 import { embedded, fieldSchemaOf, itemsOf, type SchemaProps } from './schema-props.ts';
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
@@ -121,9 +122,7 @@ function validateKind(value: unknown, path: string): FieldError[] {
   if (value === undefined) return [required(path)];
   if (typeof value !== 'string') return [invalid(path, value, 'must be a string')];
   if (value === '') return [invalid(path, value, 'must not be empty')];
-  const messages = isDns1035Label(value.toLowerCase());
-  const why = `may have mixed case, but should otherwise match: ${messages.join(',')}`;
-  return messages.length > 0 ? [invalid(path, value, why)] : [];
+  return kindName(path, value);
 }
 
 function validateEmbeddedMetadata(value: unknown, path: string): FieldError[] {

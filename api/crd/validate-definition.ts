@@ -4,6 +4,7 @@ import { forbidden, invalid, notSupported, required, type FieldError } from '../
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
+import { joinedMessages } from '../validation/field-checks.ts';
 import { hasKnownReviewVersion } from '../validation/webhook-client.ts';
 import { validateApproval } from './approval.ts';
 import { isTrue } from './definition-status.ts';
@@ -128,8 +129,7 @@ function validateVersions({ spec: { versions } }: Definition, old: Definition | 
     errors.push(invalid('spec.versions', goVersions(versions), why));
   }
   const [first = ''] = names;
-  const wrong = first === '' ? [] : isDns1035Label(first);
-  if (wrong.length > 0) errors.push(invalid('spec.version', first, wrong.join(',')));
+  if (first !== '') errors.push(...joinedMessages('spec.version', first, isDns1035Label(first)));
   return errors;
 }
 
@@ -145,8 +145,7 @@ function validateVersion(
   old: Definition | undefined,
 ): FieldError[] {
   const path = `spec.versions[${i}]`;
-  const wrong = isDns1035Label(version.name);
-  const errors = wrong.length > 0 ? [invalid(`${path}.name`, version.name, wrong.join(','))] : [];
+  const errors = joinedMessages(`${path}.name`, version.name, isDns1035Label(version.name));
   errors.push(...validateDeprecation(version, path));
   if (!isShared(versions, ofSchema)) errors.push(...validateVersionSchema(version, `${path}.schema`, versions, old));
   if (!isShared(versions, ofSubresources)) {

@@ -1,17 +1,12 @@
 import { invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label } from '../meta/names.ts';
 import type { CustomResourceDefinitionNames } from '../types/apiextensions-v1.ts';
+import { joinedMessages, kindName } from '../validation/field-checks.ts';
 
-const label = (path: string, value: string | undefined): FieldError[] => {
-  const messages = value ? isDns1035Label(value) : [];
-  return messages.length > 0 ? [invalid(path, value, messages.join(','))] : [];
-};
+const label = (path: string, value: string | undefined): FieldError[] =>
+  value ? joinedMessages(path, value, isDns1035Label(value)) : [];
 
-const kindLabel = (path: string, value: string | undefined): FieldError[] => {
-  const messages = value ? isDns1035Label(value.toLowerCase()) : [];
-  const why = `may have mixed case, but should otherwise match: ${messages.join(',')}`;
-  return messages.length > 0 ? [invalid(path, value, why)] : [];
-};
+const kindLabel = (path: string, value: string | undefined): FieldError[] => (value ? kindName(path, value) : []);
 
 /** Validates spec.names or status.acceptedNames. */
 export function validateNames(names: CustomResourceDefinitionNames, path: string): FieldError[] {

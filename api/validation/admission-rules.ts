@@ -9,7 +9,7 @@ import {
   type FieldError,
 } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
-import { nameIsDnsSubdomain, nameIsPathSegment } from '../meta/names.ts';
+import { nameIsPathSegment } from '../meta/names.ts';
 import { compileExpression, environmentOf } from '../cel/admission-environment.ts';
 import { boolType } from '../cel/types.ts';
 import type {
@@ -163,6 +163,3 @@ export const validateParamRef = (ref: ParamRef | undefined, path: string): Field
     ...oneOfIfSet(action, parameterNotFoundAction, ['Deny', 'Allow']),
   ];
 };
-
-export const validatePolicyName = (name: string | undefined, path: string): FieldError[] =>
-  name ? named(path, name, nameIsDnsSubdomain(name, false)) : [required(path)];

@@ -1,9 +1,8 @@
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
-import { isDns1123Label, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type { PersistentVolumeClaimSpec, TypedObjectReference } from '../types/core-v1.ts';
-import { dnsSubdomain, named, oneOfIfSet, requiredText } from './field-checks.ts';
+import { dnsLabel, dnsSubdomain, oneOfIfSet, requiredText } from './field-checks.ts';
 import { validateQuantityValue } from './resources.ts';
 
 const accessModes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];
@@ -28,7 +27,7 @@ function validateSource(source: Partial<TypedObjectReference>, path: string): Fi
   else if (kind !== 'PersistentVolumeClaim') {
     errors.push(invalid(path, kind, "must be 'PersistentVolumeClaim' when referencing the default apiGroup"));
   }
-  if (namespace) errors.push(...named(`${path}.namespace`, namespace, isDns1123Label(namespace)));
+  if (namespace) errors.push(...dnsLabel(`${path}.namespace`, namespace));
   return errors;
 }
 
@@ -56,8 +55,7 @@ function validateRequest(spec: PersistentVolumeClaimSpec, path: string): FieldEr
   return validateQuantityValue('storage', text, at);
 }
 
-const className = (path: string, name: string | undefined): FieldError[] =>
-  name ? named(path, name, nameIsDnsSubdomain(name, false)) : [];
+const className = (path: string, name: string | undefined): FieldError[] => (name ? dnsSubdomain(path, name) : []);
 
 /** Validates the spec of a claim or a claim template. */
 export const validateClaimSpec = (spec: PersistentVolumeClaimSpec, path: string): FieldError[] => [

@@ -4,7 +4,6 @@ import type { FieldError } from '../meta/field-error.ts';
 import type { Container, EphemeralContainer, PodSpec, Volume, VolumeDevice, VolumeMount } from '../types/core-v1.ts';
 import { validateEnv, validateEnvFrom } from './env.ts';
 import {
-  dnsLabel,
   each,
   forbiddenIf,
   localPath,
@@ -15,6 +14,7 @@ import {
   portNumber,
   protocols,
   pullPolicy,
+  requiredLabel,
   requiredText,
 } from './field-checks.ts';
 import { isPortName } from '../meta/names.ts';
@@ -141,7 +141,7 @@ function validateDevices(container: Container, context: PodContext, path: string
 
 function validateCommon(container: Container, context: PodContext, path: string): FieldError[] {
   return [
-    ...(container.name ? dnsLabel(`${path}.name`, container.name) : [required(`${path}.name`)]),
+    ...requiredLabel(`${path}.name`, container.name),
     ...requiredText(`${path}.image`, container.image),
     ...oneOf(`${path}.terminationMessagePolicy`, container.terminationMessagePolicy, ['File', 'FallbackToLogsOnError']),
     ...validatePorts(container, path),

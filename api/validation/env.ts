@@ -11,7 +11,7 @@ import type {
   PodSpec,
   ResourceFieldSelector,
 } from '../types/core-v1.ts';
-import { dnsLabel, each, named, noBacksteps, requiredText } from './field-checks.ts';
+import { dnsSubdomain, each, named, noBacksteps, qualifiedName, requiredLabel, requiredText } from './field-checks.ts';
 
 const envFields = [
   'metadata.name',
@@ -67,7 +67,7 @@ function validateSource(variable: EnvVar, path: string): FieldError[] {
     const ref = from[key];
     if (!ref) continue;
     sources++;
-    errors.push(...named(`${path}.${key}.name`, ref.name ?? '', nameIsDnsSubdomain(ref.name ?? '', false)));
+    errors.push(...dnsSubdomain(`${path}.${key}.name`, ref.name ?? ''));
     if (!ref.key) errors.push(required(`${path}.${key}.key`));
     else errors.push(...named(`${path}.${key}.key`, ref.key, isConfigMapKey(ref.key)));
   }
@@ -76,7 +76,7 @@ function validateSource(variable: EnvVar, path: string): FieldError[] {
     const ref = from.fileKeyRef;
     const at = `${path}.fileKeyRef`;
     errors.push(...(ref.key ? named(`${at}.key`, ref.key, isEnvVarName(ref.key)) : [required(`${at}.key`)]));
-    errors.push(...(ref.volumeName ? dnsLabel(`${at}.volumeName`, ref.volumeName) : [required(`${at}.volumeName`)]));
+    errors.push(...requiredLabel(`${at}.volumeName`, ref.volumeName));
     errors.push(...(ref.path ? noBacksteps(`${at}.path`, ref.path) : [required(`${at}.path`)]));
   }
   if (sources === 0) {
@@ -116,7 +116,7 @@ export function validateFieldRef(ref: ObjectFieldSelector, allowed: readonly str
   if (subscript !== null) {
     const [, field = '', key = ''] = subscript;
     if (field === 'metadata.annotations') return named(path, key.toLowerCase(), isQualifiedName(key.toLowerCase()));
-    if (field === 'metadata.labels') return named(path, key, isQualifiedName(key));
+    if (field === 'metadata.labels') return qualifiedName(path, key);
     if (!podFields.has(field)) return wrong(`field label does not support subscript`);
     return [invalid(path, field, 'does not support subscript')];
   }

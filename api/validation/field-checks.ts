@@ -1,6 +1,7 @@
 /** Field validators that many kinds share. Paths are strings: `spec.containers[0].name`. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import {
+  isDns1035Label,
   isDns1123Label,
   isDns1123Subdomain,
   isPercent,
@@ -26,6 +27,19 @@ export const dnsLabel = (path: string, value: string): FieldError[] => named(pat
 export const dnsSubdomain = (path: string, value: string): FieldError[] =>
   named(path, value, isDns1123Subdomain(value));
 export const qualifiedName = (path: string, value: string): FieldError[] => named(path, value, isQualifiedName(value));
+
+export const requiredLabel = (path: string, value: string | undefined): FieldError[] =>
+  value ? dnsLabel(path, value) : [required(path)];
+
+export const requiredSubdomain = (path: string, value: string | undefined): FieldError[] =>
+  value ? dnsSubdomain(path, value) : [required(path)];
+
+/** Like `named`, for the fields where Kubernetes reports all messages in a single error. */
+export const joinedMessages = (path: string, value: string, messages: readonly string[], intro = ''): FieldError[] =>
+  messages.length > 0 ? [invalid(path, value, intro + messages.join(','))] : [];
+
+export const kindName = (path: string, kind: string): FieldError[] =>
+  joinedMessages(path, kind, isDns1035Label(kind.toLowerCase()), 'may have mixed case, but should otherwise match: ');
 
 export const requiredText = (path: string, value: string | undefined, detail = ''): FieldError[] =>
   value ? [] : [required(path, detail)];

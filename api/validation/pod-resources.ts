@@ -1,10 +1,9 @@
 /** Validates pod-level resources and resource claims. */
 import { duplicate, forbidden, invalid, notFound, required, type FieldError } from '../meta/field-error.ts';
-import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { aggregateResources } from '../pods/pod-quantities.ts';
 import type { PodResourceClaim, PodSpec, ResourceClaim } from '../types/core-v1.ts';
-import { dnsLabel, each, named } from './field-checks.ts';
+import { dnsLabel, dnsSubdomain, each } from './field-checks.ts';
 import { validateResources } from './resources.ts';
 
 function validateConsistency(spec: PodSpec, path: string): FieldError[] {
@@ -61,7 +60,7 @@ function validateClaim(claim: PodResourceClaim, path: string, names: Set<string>
   }
   for (const key of ['resourceClaimName', 'resourceClaimTemplateName'] as const) {
     const value = claim[key];
-    if (value !== undefined) errors.push(...named(`${path}.${key}`, value, nameIsDnsSubdomain(value, false)));
+    if (value !== undefined) errors.push(...dnsSubdomain(`${path}.${key}`, value));
   }
   return errors;
 }

@@ -1,6 +1,7 @@
 /** Defines which resource names are valid in containers and in quotas. */
 import { invalid, type FieldError } from '../meta/field-error.ts';
 import { isQualifiedName } from '../meta/names.ts';
+import { qualifiedName } from './field-checks.ts';
 
 const containerResources = new Set(['cpu', 'memory', 'ephemeral-storage']);
 const countedResources = [
@@ -41,7 +42,7 @@ export const isCounted = (name: string): boolean => counted.has(name) || isExten
 export const isQuotaResource = (name: string): boolean => quotaResources.has(name) || isQuotaHugePages(name);
 
 export function validateResourceName(name: string, path: string): FieldError[] {
-  const errors = isQualifiedName(name).map((message) => invalid(path, name, message));
+  const errors = qualifiedName(path, name);
   if (errors.length > 0 || name.includes('/') || standardResources.has(name) || isQuotaHugePages(name)) return errors;
   return [invalid(path, name, 'must be a standard resource type or fully qualified')];
 }

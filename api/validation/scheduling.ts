@@ -1,7 +1,7 @@
 /** Validates scheduling constraints: affinity, tolerations, taints and topology spread. */
 import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
-import { isLabelValue, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
+import { isLabelValue } from '../meta/names.ts';
 import type {
   Affinity,
   NodeSelector,
@@ -14,7 +14,7 @@ import type {
   TopologySpreadConstraint,
 } from '../types/core-v1.ts';
 import type { LabelSelector } from '../types/meta-v1.ts';
-import { dnsLabel, each, named, oneOfIfSet, qualifiedName } from './field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, named, oneOfIfSet, qualifiedName } from './field-checks.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -61,7 +61,7 @@ function validateFieldRequirement(requirement: NodeSelectorRequirement, path: st
   if (requirement.key !== 'metadata.name') {
     return [...errors, invalid(`${path}.key`, requirement.key, 'not a valid field selector key')];
   }
-  return [...errors, ...each(values, `${path}.values`, (v, at) => named(at, v, nameIsDnsSubdomain(v, false)))];
+  return [...errors, ...each(values, `${path}.values`, (v, at) => dnsSubdomain(at, v))];
 }
 
 const validateTerm = (term: NodeSelectorTerm, path: string, strictValues: boolean): FieldError[] => [
@@ -174,7 +174,7 @@ export function validateTolerations(tolerations: Toleration[] | undefined, path:
 export function validateTaints(taints: Taint[] | undefined, path: string): FieldError[] {
   const seen = new Set<string>();
   return each(taints, path, (taint, at) => {
-    const errors = named(`${at}.key`, taint.key, isQualifiedName(taint.key));
+    const errors = qualifiedName(`${at}.key`, taint.key);
     const messages = isLabelValue(taint.value ?? '');
     if (messages.length > 0) errors.push(invalid(`${at}.value`, taint.value, messages.join(';')));
     if (!taint.effect) errors.push(required(`${at}.effect`));

@@ -1,8 +1,16 @@
 /** Validates the volume sources of pods and PersistentVolumes. Each check gets the source and its path. */
 import { invalid, notSupported, required, tooLong, type FieldError } from '../meta/field-error.ts';
-import { isDns1123Subdomain, nameIsDnsSubdomain, rangeMessage } from '../meta/names.ts';
+import { isDns1123Subdomain, rangeMessage } from '../meta/names.ts';
 import type * as core from '../types/core-v1.ts';
-import { dnsLabel, dnsSubdomain, named, noBacksteps, requiredText } from './field-checks.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  named,
+  noBacksteps,
+  requiredLabel,
+  requiredSubdomain,
+  requiredText,
+} from './field-checks.ts';
 
 const hostPathTypes = [
   '',
@@ -218,7 +226,7 @@ export const validateStorageOs = (
   path: string,
   isPersistent: boolean,
 ): FieldError[] => [
-  ...(source.volumeName ? dnsLabel(`${path}.volumeName`, source.volumeName) : [required(`${path}.volumeName`)]),
+  ...requiredLabel(`${path}.volumeName`, source.volumeName),
   ...(source.volumeNamespace ? dnsLabel(`${path}.volumeNamespace`, source.volumeNamespace) : []),
   ...validateSecretRef(source, path, isPersistent),
 ];
@@ -236,7 +244,7 @@ export function validateCsi(source: core.CSIVolumeSource, path: string): FieldEr
   const secret = source.nodePublishSecretRef;
   if (!secret) return errors;
   if (!secret.name) return [...errors, required(`${path}.nodePublishSecretRef.name`)];
-  return [...errors, ...named(`${path}.name`, secret.name, nameIsDnsSubdomain(secret.name, false))];
+  return [...errors, ...dnsSubdomain(`${path}.name`, secret.name)];
 }
 
 const csiSecrets = [
@@ -255,8 +263,8 @@ export function validatePersistentCsi(source: core.CSIPersistentVolumeSource, pa
     const secret = source[key];
     if (!secret) continue;
     const at = `${path}.${key}`;
-    errors.push(...(secret.name ? dnsSubdomain(`${at}.name`, secret.name) : [required(`${at}.name`)]));
-    errors.push(...(secret.namespace ? dnsLabel(`${at}.namespace`, secret.namespace) : [required(`${at}.namespace`)]));
+    errors.push(...requiredSubdomain(`${at}.name`, secret.name));
+    errors.push(...requiredLabel(`${at}.namespace`, secret.namespace));
   }
   return errors;
 }

@@ -6,7 +6,15 @@ import { validateAnnotations } from '../meta/object-meta.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, ProjectedVolumeSource, Volume } from '../types/core-v1.ts';
 import { validateFieldRef, validateResourceFieldRef, volumeFields } from './env.ts';
-import { dnsLabel, each, fileMode, localNonReservedPath, localPath, pullPolicy, requiredText } from './field-checks.ts';
+import {
+  each,
+  fileMode,
+  localNonReservedPath,
+  localPath,
+  pullPolicy,
+  requiredLabel,
+  requiredText,
+} from './field-checks.ts';
 import { validateClaimSpec } from './claim-spec.ts';
 import { validateTrustBundle, validatePodCertificate } from './projections.ts';
 import * as sources from './volume-sources.ts';
@@ -195,7 +203,7 @@ export function validateVolumes(
   const claims = new Set(podName ? (volumes ?? []).filter((v) => v.ephemeral).map((v) => `${podName}-${v.name}`) : []);
   const errors = each(volumes, path, (volume, at) => {
     const found = validateSource(volume, at);
-    found.push(...(volume.name ? dnsLabel(`${at}.name`, volume.name) : [required(`${at}.name`)]));
+    found.push(...requiredLabel(`${at}.name`, volume.name));
     if (usable.has(volume.name)) found.push(duplicate(`${at}.name`, volume.name));
     if (found.length === 0) usable.set(volume.name, volume);
     if (volume.ephemeral && podName && volume.name) {

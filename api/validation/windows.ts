@@ -1,8 +1,9 @@
 /** Validates the fields that depend on a pod's operating system, and the Windows options. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { byteLength, isDns1123Subdomain } from '../meta/names.ts';
+import { byteLength } from '../meta/names.ts';
 import { containersOf } from '../pods/containers.ts';
 import type { PodSpec, WindowsSecurityContextOptions } from '../types/core-v1.ts';
+import { dnsSubdomain } from './field-checks.ts';
 
 const credentialKiBMax = 64;
 const domainLengthMax = 256;
@@ -40,9 +41,7 @@ export function validateWindowsOptions(options: WindowsSecurityContextOptions | 
   if (options === undefined) return [];
   const { gmsaCredentialSpecName: specName, gmsaCredentialSpec: spec, runAsUserName: user } = options;
   const errors: FieldError[] = [];
-  if (specName !== undefined) {
-    errors.push(...isDns1123Subdomain(specName).map((m) => invalid(`${path}.gmsaCredentialSpecName`, specName, m)));
-  }
+  if (specName !== undefined) errors.push(...dnsSubdomain(`${path}.gmsaCredentialSpecName`, specName));
   const specAt = `${path}.gmsaCredentialSpec`;
   if (spec === '') errors.push(invalid(specAt, spec, 'gmsaCredentialSpec cannot be an empty string'));
   else if (byteLength(spec ?? '') > credentialKiBMax * 1024) {

@@ -17,9 +17,8 @@ import {
   validateMatchConditions,
   validateMatchResources,
   validateParamRef,
-  validatePolicyName,
 } from '../../validation/admission-rules.ts';
-import { each, oneOfIfSet } from '../../validation/field-checks.ts';
+import { each, joinedMessages, kindName, oneOfIfSet, requiredSubdomain } from '../../validation/field-checks.ts';
 
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/;
 const reserved: ReadonlySet<string> = new Set(
@@ -38,25 +37,19 @@ const validateVersion = (path: string, apiVersion: string): FieldError[] => {
   const slash = apiVersion.indexOf('/');
   const group = apiVersion.slice(0, Math.max(slash, 0));
   const version = apiVersion.slice(slash + 1);
-  const joined = (problems: readonly string[], value: string): FieldError[] =>
-    problems.length > 0 ? [invalid(path, value, problems.join(','))] : [];
+
   return [
-    ...(group === '' ? [] : joined(isDns1123Subdomain(group), group)),
+    ...(group === '' ? [] : joinedMessages(path, group, isDns1123Subdomain(group))),
     ...(version === ''
       ? [invalid(path, apiVersion, 'version must be specified')]
-      : joined(isDns1035Label(version), version)),
+      : joinedMessages(path, version, isDns1035Label(version))),
   ];
 };
 
-const validateParamKind = ({ apiVersion = '', kind = '' }: ParamKind, path: string): FieldError[] => {
-  const problems = kind === '' ? [] : isDns1035Label(kind.toLowerCase());
-  const why = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
-  return [
-    ...(apiVersion === '' ? [required(`${path}.apiVersion`)] : validateVersion(`${path}.apiVersion`, apiVersion)),
-    ...(kind === '' ? [required(`${path}.kind`)] : []),
-    ...(problems.length > 0 ? [invalid(`${path}.kind`, kind, why)] : []),
-  ];
-};
+const validateParamKind = ({ apiVersion = '', kind = '' }: ParamKind, path: string): FieldError[] => [
+  ...(apiVersion === '' ? [required(`${path}.apiVersion`)] : validateVersion(`${path}.apiVersion`, apiVersion)),
+  ...(kind === '' ? [required(`${path}.kind`)] : kindName(`${path}.kind`, kind)),
+];
 
 /** Validates the variables, and returns their types, which are needed to check the policy's other expressions. */
 export const validateVariables = (
@@ -111,7 +104,7 @@ type AnyBinding = ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBind
 
 export const validateBinding = ({ metadata, spec = {} }: AnyBinding): FieldError[] => [
   ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
-  ...validatePolicyName(spec.policyName, 'spec.policyName'),
+  ...requiredSubdomain('spec.policyName', spec.policyName),
   ...validateParamRef(spec.paramRef, 'spec.paramRef'),
   ...validateMatchResources(spec.matchResources, 'spec.matchResources'),
 ];

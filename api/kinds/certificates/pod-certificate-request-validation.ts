@@ -4,7 +4,7 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec as Spec } from '../../types/certificates-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
-import { each, named } from '../../validation/field-checks.ts';
+import { dnsSubdomain, each } from '../../validation/field-checks.ts';
 import { isKubernetesSigner, validateSignerName } from '../../validation/signer-name.ts';
 import { validateUserAnnotations } from '../../validation/user-annotations.ts';
 
@@ -45,10 +45,7 @@ function validateLifetime({ signerName, maxExpirationSeconds: seconds }: Spec): 
 export function validateRequest({ metadata, spec }: PodCertificateRequest): FieldError[] {
   const namedOwner = (owner: 'pod' | 'serviceAccount' | 'node'): FieldError[] => {
     const name = spec?.[`${owner}Name`] ?? '';
-    return [
-      ...named(`spec.${owner}Name`, name, nameIsDnsSubdomain(name, false)),
-      ...validateUid(`spec.${owner}UID`, spec?.[`${owner}UID`]),
-    ];
+    return [...dnsSubdomain(`spec.${owner}Name`, name), ...validateUid(`spec.${owner}UID`, spec?.[`${owner}UID`])];
   };
   return [
     ...validateObjectMeta(metadata, true, nameIsDnsSubdomain),

@@ -1,5 +1,5 @@
-import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
-import { isQualifiedName } from '../../meta/names.ts';
+import { notSupported, type FieldError } from '../../meta/field-error.ts';
+import { qualifiedName } from '../../validation/field-checks.ts';
 
 /** Elects the candidate with the oldest emulated version, so that all other candidates can read the leader's writes. */
 export const oldestEmulationVersion = 'OldestEmulationVersion';
@@ -11,6 +11,6 @@ export const oldestEmulationVersion = 'OldestEmulationVersion';
 export function validateStrategy(strategy: string): FieldError[] {
   // kube-apiserver's errors have `strategy` twice in the path
   const path = 'spec.strategy.strategy';
-  if (strategy.includes('/')) return isQualifiedName(strategy).map((why) => invalid(path, strategy, why));
+  if (strategy.includes('/')) return qualifiedName(path, strategy);
   return strategy === oldestEmulationVersion ? [] : [notSupported(path, strategy, [oldestEmulationVersion])];
 }

@@ -1,10 +1,10 @@
 /** Event validation is lenient in core/v1 and strict in events.k8s.io/v1. */
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { isDns1123Subdomain, isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Event as CoreEvent } from '../../types/core-v1.ts';
 import type { Event } from '../../types/events-v1.ts';
-import { named } from '../../validation/field-checks.ts';
+import { dnsSubdomain, named } from '../../validation/field-checks.ts';
 
 const controllerLengthMax = 128;
 const reasonLengthMax = 128;
@@ -47,7 +47,7 @@ function validateCommon(event: Common): FieldError[] {
       ...validateText(event.message, 'message', noteLengthMax, false),
     );
   }
-  return [...errors, ...named('namespace', namespace, isDns1123Subdomain(namespace))];
+  return [...errors, ...dnsSubdomain('namespace', namespace)];
 }
 
 export const validateCoreEvent = (event: CoreEvent): FieldError[] =>

@@ -1,10 +1,10 @@
 import { setOwn } from '../../meta/clone.ts';
 import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, millisOf, parseQuantity, quantityOf, unitsOf } from '../../meta/quantity.ts';
 import type { LimitRange, LimitRangeItem } from '../../types/core-v1.ts';
-import { each } from '../../validation/field-checks.ts';
+import { each, qualifiedName } from '../../validation/field-checks.ts';
 import { mayOvercommit, validateContainerResourceName, validateResourceName } from '../../validation/resource-names.ts';
 import { kind } from '../kind.ts';
 
@@ -15,7 +15,7 @@ const milliMax = 9_223_372_036_854_775n;
 type List = 'max' | 'min' | 'default' | 'defaultRequest' | 'maxLimitRequestRatio';
 
 function validateType(type: string, path: string): FieldError[] {
-  const errors = isQualifiedName(type).map((message) => invalid(path, type, message));
+  const errors = qualifiedName(path, type);
   if (errors.length > 0 || type.includes('/') || types.has(type)) return errors;
   return [invalid(path, type, 'must be a standard limit type or fully qualified')];
 }

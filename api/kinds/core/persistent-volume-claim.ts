@@ -3,11 +3,12 @@ import { phaseOf } from '../../columns/volume-text.ts';
 import { clone } from '../../meta/clone.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity, unitsOf } from '../../meta/quantity.ts';
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../types/core-v1.ts';
 import { validateClaimSpec } from '../../validation/claim-spec.ts';
+import { qualifiedName } from '../../validation/field-checks.ts';
 import { isNativeResource } from '../../validation/resource-names.ts';
 import { storageClassOf, betaClass } from '../../volumes/binding.ts';
 import { claimWarnings } from '../../warnings/claim-warnings.ts';
@@ -94,7 +95,7 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
 }
 
 function validateResourceKey(name: string, path: string): FieldError[] {
-  const errors = isQualifiedName(name).map((message) => invalid(path, name, message));
+  const errors = qualifiedName(path, name);
   if (errors.length > 0 || !isNativeResource(name) || name === 'storage') return errors;
   return [notSupported(path, name, ['storage'])];
 }

@@ -2,12 +2,12 @@ import { isObject } from '../../../base/json-object.ts';
 import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { parseQuantity, unitsOf } from '../../meta/quantity.ts';
 import type { PersistentVolume, PersistentVolumeSpec } from '../../types/core-v1.ts';
 import { validateAccessModes, volumeModes } from '../../validation/claim-spec.ts';
-import { named, noBacksteps, oneOfIfSet, requiredText } from '../../validation/field-checks.ts';
+import { dnsLabel, dnsSubdomain, noBacksteps, oneOfIfSet, requiredText } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import * as sources from '../../validation/volume-sources.ts';
 import { betaNodeLabels } from '../../warnings/node-labels.ts';
@@ -33,7 +33,7 @@ const sourceChecks: SourceChecks = {
     const at = `${path}.endpointsNamespace`;
     const errors = sources.validateGlusterfs(source, path);
     if (namespace === undefined) return errors;
-    if (namespace !== '') return [...errors, ...named(at, namespace, isDns1123Label(namespace))];
+    if (namespace !== '') return [...errors, ...dnsLabel(at, namespace)];
     const why = 'if the endpointnamespace is set, it must be a valid namespace name';
     return [...errors, invalid(at, namespace, why)];
   },
@@ -100,14 +100,12 @@ function validateCapacity(capacity: Record<string, string>): FieldError[] {
   return errors;
 }
 
-const className = (path: string, name: string): FieldError[] => named(path, name, nameIsDnsSubdomain(name, false));
-
 function validateAttributesClass(spec: PersistentVolumeSpec): FieldError[] {
   const name = spec.volumeAttributesClassName;
   const at = 'spec.volumeAttributesClassName';
   if (name === undefined) return [];
   return [
-    ...(name === '' ? [required(at, 'an empty string is disallowed')] : className(at, name)),
+    ...(name === '' ? [required(at, 'an empty string is disallowed')] : dnsSubdomain(at, name)),
     ...(spec.csi ? [] : [required('spec.csi', 'has to be specified when using volumeAttributesClassName')]),
   ];
 }
@@ -137,7 +135,7 @@ function validateSpec(spec: PersistentVolumeSpec, name: string): FieldError[] {
     const why = "may not be 'recycle' for a hostPath mount of '/'";
     errors.push(forbidden('spec.persistentVolumeReclaimPolicy', why));
   }
-  if (spec.storageClassName) errors.push(...className('spec.storageClassName', spec.storageClassName));
+  if (spec.storageClassName) errors.push(...dnsSubdomain('spec.storageClassName', spec.storageClassName));
   return [...errors, ...oneOfIfSet('spec.volumeMode', spec.volumeMode, volumeModes), ...validateAttributesClass(spec)];
 }
 

@@ -15,6 +15,7 @@ import {
   portNumberOrName,
   protocols,
   qualifiedName,
+  requiredSubdomain,
 } from '../../validation/field-checks.ts';
 import { validateRangesAnnotation, validateTopologyAnnotations } from './service-annotations.ts';
 import { isHeadless, validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
@@ -45,7 +46,7 @@ function validateType(spec: ServiceSpec): FieldError[] {
       ...forbiddenIf(spec.ipFamilyPolicy, 'spec.ipFamilyPolicy', why),
     );
     const name = (spec.externalName ?? '').replace(/\.$/, '');
-    errors.push(...(name ? dnsSubdomain('spec.externalName', name) : [required('spec.externalName')]));
+    errors.push(...requiredSubdomain('spec.externalName', name));
   }
   return errors;
 }

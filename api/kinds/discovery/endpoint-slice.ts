@@ -10,6 +10,7 @@ import {
   dnsLabel,
   dnsSubdomain,
   each,
+  joinedMessages,
   named,
   oneOf,
   oneOfIfSet,
@@ -49,10 +50,7 @@ function validateDomain(name: string, at: string): FieldError[] {
   if (messages.length > 0) return [invalid(at, bare, messages.join(','))];
   const labels = bare.split('.');
   if (labels.length < 2) return [invalid(at, bare, 'should be a domain with at least two segments separated by dots')];
-  return labels.flatMap((label) => {
-    const wrong = isDns1123Label(label);
-    return wrong.length > 0 ? [invalid(at, label, wrong.join(','))] : [];
-  });
+  return labels.flatMap((label) => joinedMessages(at, label, isDns1123Label(label)));
 }
 
 function validateHints(hints: EndpointHints | undefined, path: string): FieldError[] {

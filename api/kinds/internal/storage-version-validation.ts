@@ -1,19 +1,12 @@
 import { duplicate, invalid, type FieldError } from '../../meta/field-error.ts';
-import {
-  dns1035Label,
-  isDns1035Label,
-  isDns1123Subdomain,
-  nameIsDnsSubdomain,
-  regexMessage,
-  type NameCheck,
-} from '../../meta/names.ts';
+import { dns1035Label, isDns1035Label, isDns1123Subdomain, regexMessage, type NameCheck } from '../../meta/names.ts';
 import { commonVersionOf } from '../../storageversion/encoding-status.ts';
 import type {
   ServerStorageVersion,
   StorageVersionCondition,
   StorageVersionStatus,
 } from '../../types/apiserverinternal-v1alpha1.ts';
-import { each, named, qualifiedName, requiredText } from '../../validation/field-checks.ts';
+import { dnsSubdomain, each, qualifiedName, requiredText } from '../../validation/field-checks.ts';
 
 const isEmpty = 'must be non-empty';
 const versionLabel = regexMessage(
@@ -52,7 +45,7 @@ function validateReport(report: ServerStorageVersion, path: string): FieldError[
   const decodable = decodableVersions ?? [];
   const lacksOwn = `decodableVersions must include encodingVersion ${encodingVersion}`;
   return [
-    ...named(`${path}.apiServerID`, id, nameIsDnsSubdomain(id, false)),
+    ...dnsSubdomain(`${path}.apiServerID`, id),
     ...apiVersion(`${path}.encodingVersion`, encodingVersion),
     ...each(decodable, `${path}.decodableVersions`, (version, at) => apiVersion(at, version)),
     ...(decodable.includes(encodingVersion)

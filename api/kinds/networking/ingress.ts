@@ -2,16 +2,10 @@ import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { loadBalancerText } from '../../columns/load-balancer-text.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { parseIp, validateIp } from '../../meta/ip.ts';
-import {
-  isDns1123Subdomain,
-  isPortName,
-  isWildcardDns1123Subdomain,
-  nameIsDnsLabel,
-  nameIsDnsSubdomain,
-} from '../../meta/names.ts';
+import { isDns1123Subdomain, isPortName, isWildcardDns1123Subdomain, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { HTTPIngressPath, Ingress, IngressBackend, IngressRule, IngressTLS } from '../../types/networking-v1.ts';
-import { dnsSubdomain, each, named, portNumber } from '../../validation/field-checks.ts';
+import { dnsSubdomain, each, named, portNumber, requiredLabel } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 import { validateObjectReference } from './object-reference.ts';
 
@@ -31,9 +25,7 @@ function validateBackend(backend: IngressBackend | undefined, path: string): Fie
   if (resource) return validateObjectReference(resource, `${path}.resource`);
   if (!service) return [invalid(path, '', 'resource or service backend is required')];
   const at = `${path}.service`;
-  const errors = service.name
-    ? named(`${at}.name`, service.name, nameIsDnsLabel(service.name, false))
-    : [required(`${at}.name`)];
+  const errors = requiredLabel(`${at}.name`, service.name);
   const { name, number } = service.port ?? {};
   if (name && number) errors.push(invalid(path, '', 'cannot set both port name & port number'));
   else if (name) errors.push(...named(`${at}.port.name`, name, isPortName(name)));

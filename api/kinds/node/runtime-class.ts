@@ -1,10 +1,10 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { RuntimeClass, Scheduling } from '../../types/node-v1.ts';
-import { dnsLabel, each } from '../../validation/field-checks.ts';
+import { each, requiredLabel } from '../../validation/field-checks.ts';
 import { validateResources } from '../../validation/resources.ts';
 import { validateTolerations } from '../../validation/scheduling.ts';
 import { nodeLabelWarning } from '../../warnings/node-labels.ts';
@@ -39,7 +39,7 @@ export const runtimeClass = kind<RuntimeClass>({
   createOnUpdate: true,
   validate: ({ metadata, handler, ...settings }) => [
     ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
-    ...(handler ? dnsLabel('handler', handler) : [required('handler')]),
+    ...requiredLabel('handler', handler),
     ...validatePodSettings(settings),
   ],
   validateUpdate: (object, old) => [

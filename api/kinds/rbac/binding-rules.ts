@@ -3,8 +3,9 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { fieldImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Columns } from '../../columns/columns.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { nameIsDnsSubdomain, nameIsPathSegment } from '../../meta/names.ts';
+import { nameIsPathSegment } from '../../meta/names.ts';
 import type { ClusterRoleBinding, RoleBinding, Subject } from '../../types/rbac-v1.ts';
+import { dnsSubdomain, pathSegment } from '../../validation/field-checks.ts';
 
 type Binding = RoleBinding | ClusterRoleBinding;
 
@@ -25,9 +26,7 @@ function validateRoleRef({ roleRef }: Binding, kinds: readonly string[]): FieldE
   const { apiGroup = '', kind, name } = roleRef ?? { kind: '', name: '' };
   if (apiGroup !== rbacGroup) errors.push(notSupported('roleRef.apiGroup', apiGroup, [rbacGroup]));
   if (!kinds.includes(kind)) errors.push(notSupported('roleRef.kind', kind, kinds));
-  if (!name) errors.push(required('roleRef.name'));
-  else for (const message of nameIsPathSegment(name, false)) errors.push(invalid('roleRef.name', name, message));
-  return errors;
+  return [...errors, ...pathSegment('roleRef.name', name)];
 }
 
 /** Kind of subject → the API group that it must name. */
@@ -41,10 +40,7 @@ function validateSubject(subject: Subject, namespaced: boolean, path: string): F
     return [...errors, notSupported(`${path}.kind`, subject.kind, Object.keys(subjectGroups))];
   }
   if (subject.kind === 'ServiceAccount') {
-    if (subject.name) {
-      const messages = nameIsDnsSubdomain(subject.name, false);
-      errors.push(...messages.map((message) => invalid(`${path}.name`, subject.name, message)));
-    }
+    if (subject.name) errors.push(...dnsSubdomain(`${path}.name`, subject.name));
     if (!namespaced && !subject.namespace) errors.push(required(`${path}.namespace`));
   }
   if ((subject.apiGroup ?? '') !== group) errors.push(notSupported(`${path}.apiGroup`, subject.apiGroup, [group]));

@@ -22,7 +22,14 @@ import type {
   OpaqueDeviceConfiguration,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, each, named, qualifiedName } from '../../validation/field-checks.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  each,
+  named,
+  qualifiedName,
+  requiredSubdomain,
+} from '../../validation/field-checks.ts';
 import { validateFullName } from './partition-attribute.ts';
 
 export const requestsMax = 32;
@@ -58,9 +65,6 @@ export function listOf<T>(
   return [...each(items, path, check), ...again];
 }
 
-const className = (path: string, name: string | undefined): FieldError[] =>
-  name ? dnsSubdomain(path, name) : [required(path)];
-
 function validateSelector({ cel }: DeviceSelector, path: string): FieldError[] {
   if (!cel) return [required(`${path}.cel`)];
   const at = `${path}.cel.expression`;
@@ -89,7 +93,7 @@ export function validateDeviceToleration(toleration: DeviceToleration, path: str
 function validateWanted(request: ExactDeviceRequest | DeviceSubRequest, path: string): FieldError[] {
   const { allocationMode: mode = '', count = 0 } = request;
   const errors = [
-    ...className(`${path}.deviceClassName`, request.deviceClassName),
+    ...requiredSubdomain(`${path}.deviceClassName`, request.deviceClassName),
     ...validateSelectors(request.selectors, `${path}.selectors`),
   ];
   if (mode === 'All') {

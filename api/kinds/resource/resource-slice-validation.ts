@@ -20,7 +20,7 @@ import type {
   ResourceSliceSpec,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, each, named, qualifiedName } from '../../validation/field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, named, qualifiedName, requiredLabel } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import { listOf, poolName } from './device-claim-validation.ts';
 import { validateIdentifier, validatePartitionAttribute } from './partition-attribute.ts';
@@ -180,7 +180,7 @@ function validateDevice(device: Device, old: Device | undefined, path: string, p
     `${path}.consumesCounters`,
     consumedSetsMax,
     ({ counterSet, counters }, at) => [
-      ...(counterSet ? dnsLabel(`${at}.counterSet`, counterSet) : [required(`${at}.counterSet`)]),
+      ...requiredLabel(`${at}.counterSet`, counterSet),
       ...validateCounters(counters, `${at}.counters`),
     ],
     ({ counterSet }) => counterSet,
@@ -237,7 +237,7 @@ export function validateSpec(spec: ResourceSliceSpec, old: ResourceSliceSpec | u
     'spec.sharedCounters',
     counterSetsMax,
     ({ name, counters }, at) => [
-      ...(name ? dnsLabel(`${at}.name`, name) : [required(`${at}.name`)]),
+      ...requiredLabel(`${at}.name`, name),
       ...(Object.keys(counters ?? {}).length > countersMax
         ? [invalid(`${at}.counters`, Object.keys(counters ?? {}).length, `must have at most ${countersMax} items`)]
         : validateCounters(counters, `${at}.counters`)),

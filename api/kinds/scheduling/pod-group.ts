@@ -5,13 +5,13 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodGroup, WorkloadReference } from '../../types/scheduling-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
-import { dnsLabel, dnsSubdomain, requiredText } from '../../validation/field-checks.ts';
+import { requiredLabel, requiredSubdomain } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 import { validateFixed, validateGroup } from './pod-group-validation.ts';
 
 const validateReference = ({ workloadName, templateName }: WorkloadReference, path: string): FieldError[] => [
-  ...(workloadName ? dnsSubdomain(`${path}.workloadName`, workloadName) : requiredText(`${path}.workloadName`, '')),
-  ...(templateName ? dnsLabel(`${path}.templateName`, templateName) : requiredText(`${path}.templateName`, '')),
+  ...requiredSubdomain(`${path}.workloadName`, workloadName),
+  ...requiredLabel(`${path}.templateName`, templateName),
 ];
 
 const validateSpec = ({ spec }: PodGroup, old?: PodGroup): FieldError[] => [

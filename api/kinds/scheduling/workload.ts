@@ -3,7 +3,7 @@ import { duplicate, forbidden, invalid, tooMany, type FieldError } from '../../m
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodGroupTemplate, TypedLocalObjectReference, Workload } from '../../types/scheduling-v1beta1.ts';
-import { dnsLabel, dnsSubdomain, each, pathSegment, requiredText } from '../../validation/field-checks.ts';
+import { dnsSubdomain, each, pathSegment, requiredLabel } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 import { validateFixed, validateGroup, validateUnion } from './pod-group-validation.ts';
 
@@ -43,8 +43,7 @@ function validateTemplates({ spec }: Workload, old: Workload | undefined): Field
   );
   const own = each(templates, path, (template, at) => {
     const { name } = template;
-    const named = name === '' ? requiredText(`${at}.name`, name) : dnsLabel(`${at}.name`, name);
-    return [...named, ...validateGroup(template, templateNamed(before, name), at)];
+    return [...requiredLabel(`${at}.name`, name), ...validateGroup(template, templateNamed(before, name), at)];
   });
   return [...twice, ...own];
 }

@@ -6,17 +6,16 @@ import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain } from '../../me
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { StorageVersionMigration } from '../../types/storagemigration-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
+import { joinedMessages } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 function validateMigration({ metadata, spec }: StorageVersionMigration): FieldError[] {
   const { group = '', resource = '' } = spec?.resource ?? {};
   const at = 'spec.resource';
   const errors = validateObjectMeta(metadata, false, nameIsDnsSubdomain);
-  const badResource = isDns1035Label(resource);
-  const badGroup = group === '' ? [] : isDns1123Subdomain(group);
   if (resource === '') errors.push(required(`${at}.resource`, 'resource is required to be set'));
-  else if (badResource.length > 0) errors.push(invalid(`${at}.resource`, resource, badResource.join(',')));
-  if (badGroup.length > 0) errors.push(invalid(`${at}.group`, group, badGroup.join(',')));
+  else errors.push(...joinedMessages(`${at}.resource`, resource, isDns1035Label(resource)));
+  if (group !== '') errors.push(...joinedMessages(`${at}.group`, group, isDns1123Subdomain(group)));
   return errors;
 }
 
