@@ -1,8 +1,7 @@
-import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import type { CustomResourceConversion, WebhookClientConfig } from '../types/apiextensions-v1.ts';
+import { oneOf } from '../validation/field-checks.ts';
 import { validateClientConfig, validateReviewVersions } from '../validation/webhook-client.ts';
-
-const strategies: readonly string[] = ['None', 'Webhook'];
 
 export interface ConversionRules {
   /** true if the CRD must list a ConversionReview version that this server supports */
@@ -19,9 +18,7 @@ export function validateConversion(
 ): FieldError[] {
   if (conversion === undefined) return [];
   const { strategy, webhook } = conversion;
-  const errors: FieldError[] = [];
-  if (!strategy) errors.push(required(`${path}.strategy`));
-  else if (!strategies.includes(strategy)) errors.push(notSupported(`${path}.strategy`, strategy, strategies));
+  const errors = oneOf(`${path}.strategy`, strategy, ['None', 'Webhook']);
   const versions = webhook?.conversionReviewVersions ?? [];
   const versionsPath = `${path}.conversionReviewVersions`;
   if (strategy === 'Webhook') {

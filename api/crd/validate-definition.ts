@@ -1,10 +1,10 @@
 /** Validates CustomResourceDefinitions and reports the same errors as Kubernetes' apiextensions server. */
 import { deepEqual } from '../meta/deep-equal.ts';
-import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
-import { joinedMessages } from '../validation/field-checks.ts';
+import { joinedMessages, oneOf } from '../validation/field-checks.ts';
 import { hasKnownReviewVersion } from '../validation/webhook-client.ts';
 import { validateApproval } from './approval.ts';
 import { isTrue } from './definition-status.ts';
@@ -79,7 +79,7 @@ function validateSpec(definition: Definition, old: Definition | undefined): Fiel
   const { spec } = definition;
   return [
     ...validateGroup(spec.group),
-    ...validateScope(spec.scope),
+    ...oneOf('spec.scope', spec.scope, ['Cluster', 'Namespaced']),
     ...spec.versions.flatMap((version, i) =>
       schemaOfVersion(version) === undefined ? [required(`spec.versions[${i}].schema.openAPIV3Schema`)] : [],
     ),
@@ -96,13 +96,6 @@ function validateGroup(group: string): FieldError[] {
   const messages = isDns1123Subdomain(group);
   if (messages.length > 0) return [invalid('spec.group', group, messages.join(','))];
   return group.includes('.') ? [] : [invalid('spec.group', group, 'should be a domain with at least one dot')];
-}
-
-const scopes: readonly string[] = ['Cluster', 'Namespaced'];
-
-function validateScope(scope: string): FieldError[] {
-  if (!scope) return [required('spec.scope')];
-  return scopes.includes(scope) ? [] : [notSupported('spec.scope', scope, scopes)];
 }
 
 /**

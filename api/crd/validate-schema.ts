@@ -1,5 +1,6 @@
 /** Validates a CRD schema's types, x-kubernetes-* fields and CEL rules. See also validate-structural.ts. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { oneOf, oneOfIfSet } from '../validation/field-checks.ts';
 import { findField } from './field-path.ts';
 import {
   additionalOf,
@@ -147,19 +148,13 @@ function extensionErrors(schema: SchemaProps, path: string): FieldError[] {
     const why = `must be ${type} if ${extension} is specified`;
     errors.push(schema.type ? invalid(`${path}.type`, schema.type, why) : required(`${path}.type`, why));
   };
-  const map = schema[mapType];
   const list = schema[listType];
   typed(mapType, 'object');
-  if (map !== undefined && map !== 'atomic' && map !== 'granular') {
-    errors.push(notSupported(`${path}.${mapType}`, map, ['atomic', 'granular']));
-  }
+  errors.push(...oneOfIfSet(`${path}.${mapType}`, schema[mapType], ['atomic', 'granular']));
   typed(listType, 'array');
   const items = itemsOf(schema);
   if (list === 'set' && schema.type === 'array' && items !== undefined) errors.push(...setItemErrors(items, path));
-  if (list !== undefined && list !== 'atomic' && list !== 'set' && list !== 'map') {
-    errors.push(notSupported(`${path}.${listType}`, list, ['atomic', 'set', 'map']));
-  }
-  return errors;
+  return [...errors, ...oneOfIfSet(`${path}.${listType}`, list, ['atomic', 'set', 'map'])];
 }
 
 function setItemErrors(items: SchemaProps, path: string): FieldError[] {

@@ -1,17 +1,15 @@
 /** Probes and lifecycle hooks. */
-import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isHttpHeaderName } from '../meta/names.ts';
 import { validateNonnegative } from '../meta/object-meta.ts';
 import type { HTTPGetAction, Lifecycle, Probe, ProbeHandler, SleepAction } from '../types/core-v1.ts';
-import { named, portNumberOrName, requiredText } from './field-checks.ts';
+import { named, oneOfIfSet, portNumberOrName, requiredText } from './field-checks.ts';
 
 type Handler = ProbeHandler & { sleep?: SleepAction };
 
 function validateHttpGet(action: HTTPGetAction, path: string): FieldError[] {
   const errors = [...requiredText(`${path}.path`, action.path), ...portNumberOrName(`${path}.port`, action.port)];
-  if (action.scheme !== 'HTTP' && action.scheme !== 'HTTPS') {
-    errors.push(notSupported(`${path}.scheme`, action.scheme ?? '', ['HTTP', 'HTTPS']));
-  }
+  errors.push(...oneOfIfSet(`${path}.scheme`, action.scheme ?? '', ['HTTP', 'HTTPS']));
   for (const header of action.httpHeaders ?? []) {
     errors.push(...named(`${path}.httpHeaders`, header.name, isHttpHeaderName(header.name)));
   }

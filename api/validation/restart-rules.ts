@@ -1,7 +1,7 @@
 /** Validates a container's restart policy and rules, which override the pod's policy. */
 import { notSupported, required, tooMany, type FieldError } from '../meta/field-error.ts';
 import type { Container } from '../types/core-v1.ts';
-import { each } from './field-checks.ts';
+import { each, oneOfIfSet } from './field-checks.ts';
 
 const policies = ['Always', 'Never', 'OnFailure'];
 const actions = ['Restart', 'RestartAllContainers'];
@@ -25,9 +25,7 @@ export function validateRestartRules(container: Container, path: string): FieldE
       const found = actions.includes(action ?? '') ? [] : [notSupported(`${ruleAt}.action`, action ?? '', actions)];
       if (!exitCodes) return [...found, required(`${ruleAt}.exitCodes`, 'must be specified')];
       const { operator, values = [] } = exitCodes;
-      if (!operators.includes(operator ?? '')) {
-        found.push(notSupported(`${ruleAt}.exitCodes.operator`, operator ?? '', operators));
-      }
+      found.push(...oneOfIfSet(`${ruleAt}.exitCodes.operator`, operator ?? '', operators));
       if (values.length > exitCodesMax) found.push(tooMany(`${ruleAt}.exitCodes.values`, values.length, exitCodesMax));
       return found;
     }),

@@ -14,7 +14,7 @@ import type {
   TopologySpreadConstraint,
 } from '../types/core-v1.ts';
 import type { LabelSelector } from '../types/meta-v1.ts';
-import { dnsLabel, dnsSubdomain, each, named, oneOfIfSet, qualifiedName } from './field-checks.ts';
+import { dnsLabel, dnsSubdomain, each, named, oneOf, oneOfIfSet, qualifiedName } from './field-checks.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -177,8 +177,7 @@ export function validateTaints(taints: Taint[] | undefined, path: string): Field
     const errors = qualifiedName(`${at}.key`, taint.key);
     const messages = isLabelValue(taint.value ?? '');
     if (messages.length > 0) errors.push(invalid(`${at}.value`, taint.value, messages.join(';')));
-    if (!taint.effect) errors.push(required(`${at}.effect`));
-    else errors.push(...oneOfIfSet(`${at}.effect`, taint.effect, effects));
+    errors.push(...oneOf(`${at}.effect`, taint.effect, effects));
     const id = `${taint.effect}/${taint.key}`;
     if (seen.has(id)) {
       errors.push({ ...duplicate(at, taint), detail: 'taints must be unique by key and effect pair' });

@@ -7,6 +7,7 @@ import {
   dnsSubdomain,
   named,
   noBacksteps,
+  oneOfIfSet,
   requiredLabel,
   requiredSubdomain,
   requiredText,
@@ -203,9 +204,7 @@ const blobUri = 'https://{account-name}.blob.core.windows.net/{container-name}/{
 export function validateAzureDisk(disk: Partial<core.AzureDiskVolumeSource>, path: string): FieldError[] {
   const { kind, cachingMode, diskURI = '' } = disk;
   const errors = [...requiredText(`${path}.diskName`, disk.diskName), ...requiredText(`${path}.diskURI`, diskURI)];
-  if (cachingMode !== undefined && !cachingModes.includes(cachingMode)) {
-    errors.push(notSupported(`${path}.cachingMode`, cachingMode, cachingModes));
-  }
+  errors.push(...oneOfIfSet(`${path}.cachingMode`, cachingMode, cachingModes));
   if (kind === undefined) return errors;
   if (!diskKinds.includes(kind)) errors.push(notSupported(`${path}.kind`, kind, diskKinds));
   const [start, example] = kind === 'Managed' ? ['/subscriptions/', managedUri] : ['https://', blobUri];

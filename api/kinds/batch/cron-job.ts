@@ -6,6 +6,7 @@ import { invalid, notSupported, required, type FieldError } from '../../meta/fie
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { CronJob, CronJobSpec, JobSpec, JobTemplateSpec } from '../../types/batch-v1.ts';
+import { oneOf } from '../../validation/field-checks.ts';
 import { isChanged, newPodNameWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
 import { validateSpecBody } from './job-spec-validation.ts';
@@ -46,18 +47,12 @@ function validateTimeZone(zone: string | undefined): FieldError[] {
   return isTimeZone(zone) ? errors : [...errors, invalid(at, zone, unknown)];
 }
 
-function validateConcurrency(policy: string | undefined): FieldError[] {
-  const at = 'spec.concurrencyPolicy';
-  if (!policy) return [required(at)];
-  return concurrencyPolicies.includes(policy) ? [] : [notSupported(at, policy, concurrencyPolicies)];
-}
-
 function validateSpec(spec: CronJobSpec, old?: CronJobSpec): FieldError[] {
   return [
     ...validateSchedule(spec, old),
     ...validateNonnegative(spec.startingDeadlineSeconds, 'spec.startingDeadlineSeconds'),
     ...(old !== undefined && old.timeZone === spec.timeZone ? [] : validateTimeZone(spec.timeZone)),
-    ...validateConcurrency(spec.concurrencyPolicy),
+    ...oneOf('spec.concurrencyPolicy', spec.concurrencyPolicy, concurrencyPolicies),
     ...validateJobTemplate(spec.jobTemplate, 'spec.jobTemplate'),
     ...validateNonnegative(spec.successfulJobsHistoryLimit, 'spec.successfulJobsHistoryLimit'),
     ...validateNonnegative(spec.failedJobsHistoryLimit, 'spec.failedJobsHistoryLimit'),

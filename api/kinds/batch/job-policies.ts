@@ -18,7 +18,7 @@ import type {
   PodFailurePolicyRule,
   SuccessPolicyRule,
 } from '../../types/batch-v1.ts';
-import { each, qualifiedName } from '../../validation/field-checks.ts';
+import { each, oneOfIfSet, qualifiedName } from '../../validation/field-checks.ts';
 import { countIndexes } from './job-indexes.ts';
 
 const rulesMax = 20;
@@ -147,8 +147,6 @@ export function validateSuccessPolicy(spec: JobSpec, path: string): FieldError[]
 }
 
 export function validatePodReplacementPolicy(spec: JobSpec, path: string): FieldError[] {
-  const policy = spec.podReplacementPolicy;
-  if (policy === undefined) return [];
   const supported = spec.podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed'];
-  return supported.includes(policy) ? [] : [notSupported(path, policy, supported)];
+  return oneOfIfSet(path, spec.podReplacementPolicy, supported);
 }

@@ -1,6 +1,6 @@
 import { base64ToBytes } from '../../meta/base64.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { goQuote } from '../../meta/go-text.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { pemBlocks } from '../../meta/pem.ts';
@@ -8,7 +8,7 @@ import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition as Condition,
 } from '../../types/certificates-v1.ts';
-import { each } from '../../validation/field-checks.ts';
+import { each, oneOf, oneOfIfSet } from '../../validation/field-checks.ts';
 import { validateSignerName } from '../../validation/signer-name.ts';
 
 const legacySigner = 'kubernetes.io/legacy-unknown';
@@ -56,9 +56,7 @@ function validateUsages(request: CertificateSigningRequest, old: CertificateSign
   const before = old?.spec?.usages ?? [];
   const errors = listed.length === 0 ? [required(at)] : [];
   if (before.every((usage) => usages.includes(usage))) {
-    errors.push(
-      ...each(listed, at, (usage, usageAt) => (usages.includes(usage) ? [] : [notSupported(usageAt, usage, usages)])),
-    );
+    errors.push(...each(listed, at, (usage, usageAt) => oneOfIfSet(usageAt, usage, usages)));
   }
   if (repeats(before)) return errors;
   const seen = new Set<string>();
@@ -68,12 +66,6 @@ function validateUsages(request: CertificateSigningRequest, old: CertificateSign
     return known ? [duplicate(usageAt, usage)] : [];
   });
   return [...errors, ...again];
-}
-
-function validateStatusText({ type, status }: Condition, at: string): FieldError[] {
-  const allowed = permanentConditions.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
-  if (!status) return [required(`${at}.status`)];
-  return allowed.includes(status) ? [] : [notSupported(`${at}.status`, status, allowed)];
 }
 
 function validateConditions(
@@ -87,7 +79,8 @@ function validateConditions(
   return each(conditionsOf(request), path, (condition, at) => {
     const { type } = condition;
     const errors = type === '' && !before.includes('') ? [required(`${at}.type`)] : [];
-    errors.push(...validateStatusText(condition, at));
+    const statuses = permanentConditions.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
+    errors.push(...oneOf(`${at}.status`, condition.status, statuses));
     const other = approvals.find((approval) => approval !== type) ?? '';
     if (!wasBoth && approvals.includes(type) && seen.has(other)) {
       errors.push(invalid(path, type, 'Approved and Denied conditions are mutually exclusive'));

@@ -1,4 +1,4 @@
-import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { parseIp, validateCidr, validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
@@ -221,9 +221,7 @@ export function validateServiceStatusUpdate(service: Service, old: Service): Fie
       if (entry.ipMode === undefined) {
         if (entry.ip) found.push(required(`${at}.ipMode`, 'must be specified when `ip` is set'));
       } else if (!entry.ip) found.push(forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set'));
-      else if (!['Proxy', 'VIP'].includes(entry.ipMode)) {
-        found.push(notSupported(`${at}.ipMode`, entry.ipMode, ['Proxy', 'VIP']));
-      }
+      else found.push(...oneOfIfSet(`${at}.ipMode`, entry.ipMode, ['Proxy', 'VIP']));
       if (!entry.hostname) return found;
       found.push(...dnsSubdomain(`${at}.hostname`, entry.hostname));
       if (parseIp(entry.hostname) === undefined) return found;

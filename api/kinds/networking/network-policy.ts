@@ -1,22 +1,19 @@
 import { age, nameOf, selectorText } from '../../columns/cell-text.ts';
-import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { isStrictSubnet, validateCidr } from '../../meta/ip.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { isPortName, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../types/networking-v1.ts';
-import { each, named, portNumber } from '../../validation/field-checks.ts';
+import { each, named, oneOfIfSet, portNumber } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 const protocols = ['TCP', 'UDP', 'SCTP'];
 const policyTypes = ['Ingress', 'Egress'];
 
 function validatePort({ protocol, port, endPort }: NetworkPolicyPort, at: string): FieldError[] {
-  const errors: FieldError[] = [];
-  if (protocol !== undefined && !protocols.includes(protocol)) {
-    errors.push(notSupported(`${at}.protocol`, protocol, protocols));
-  }
+  const errors = oneOfIfSet(`${at}.protocol`, protocol, protocols);
   const refuseEnd = (why: string): void => {
     if (endPort !== undefined) errors.push(invalid(`${at}.endPort`, endPort, why));
   };
@@ -86,12 +83,9 @@ function validateSpec({ spec }: NetworkPolicy, old: NetworkPolicy | undefined): 
   ];
   const types = spec?.policyTypes ?? [];
   if (types.length > policyTypes.length) {
-    const shown = types;
-    return [...errors, invalid('spec.policyTypes', shown, 'may not specify more than two policyTypes')];
+    return [...errors, invalid('spec.policyTypes', types, 'may not specify more than two policyTypes')];
   }
-  const unknown = (type: string, at: string): FieldError[] =>
-    policyTypes.includes(type) ? [] : [notSupported(at, type, policyTypes)];
-  return [...errors, ...each(types, 'spec.policyTypes', unknown)];
+  return [...errors, ...each(types, 'spec.policyTypes', (type, at) => oneOfIfSet(at, type, policyTypes))];
 }
 
 /** Without `policyTypes`, a policy is for ingress, and also for egress if it has egress rules. */

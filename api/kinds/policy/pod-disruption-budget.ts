@@ -1,11 +1,11 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
+import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetSpec } from '../../types/policy-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
-import { intOrPercent, percentOf } from '../../validation/field-checks.ts';
+import { intOrPercent, oneOfIfSet, percentOf } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 const unhealthyPolicies = ['AlwaysAllow', 'IfHealthyBudget'];
@@ -31,9 +31,7 @@ function validateSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
     ...validateIntOrPercent('spec.minAvailable', minAvailable),
     ...validateIntOrPercent('spec.maxUnavailable', maxUnavailable),
     ...validateLabelSelector(spec.selector, 'spec.selector'),
-    ...(policy === undefined || unhealthyPolicies.includes(policy)
-      ? []
-      : [notSupported('spec.unhealthyPodEvictionPolicy', policy, unhealthyPolicies)]),
+    ...oneOfIfSet('spec.unhealthyPodEvictionPolicy', policy, unhealthyPolicies),
   ];
 }
 

@@ -27,6 +27,7 @@ import {
   dnsSubdomain,
   each,
   named,
+  oneOf,
   qualifiedName,
   requiredSubdomain,
 } from '../../validation/field-checks.ts';
@@ -79,12 +80,10 @@ export const validateSelectors = (selectors: DeviceSelector[] | undefined, path:
 export function validateDeviceToleration(toleration: DeviceToleration, path: string): FieldError[] {
   const { key, operator = '', value = '', effect } = toleration;
   const errors = key ? qualifiedName(`${path}.key`, key) : [];
-  if (operator !== 'Exists' && operator !== 'Equal') {
-    if (operator === '') errors.push(required(`${path}.operator`));
-    else errors.push(notSupported(`${path}.operator`, operator, ['Equal', 'Exists']));
-  } else if (operator === 'Exists' && value !== '') {
+  errors.push(...oneOf(`${path}.operator`, operator, ['Equal', 'Exists']));
+  if (operator === 'Exists' && value !== '') {
     errors.push(invalid(`${path}.value`, value, 'must be empty for operator `Exists`'));
-  } else errors.push(...named(`${path}.value`, value, isLabelValue(value)));
+  } else if (operator === 'Equal') errors.push(...named(`${path}.value`, value, isLabelValue(value)));
   if (effect && !effects.includes(effect)) errors.push(notSupported(`${path}.effect`, effect, effects));
   return errors;
 }

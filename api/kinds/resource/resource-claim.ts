@@ -1,15 +1,6 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import {
-  forbidden,
-  invalid,
-  newErrors,
-  notSupported,
-  required,
-  tooLong,
-  tooMany,
-  type FieldError,
-} from '../../meta/field-error.ts';
+import { forbidden, invalid, newErrors, required, tooLong, tooMany, type FieldError } from '../../meta/field-error.ts';
 import { formatIp, isMapped, parseCidr } from '../../meta/ip.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -24,7 +15,7 @@ import type {
 } from '../../types/resource-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, each } from '../../validation/field-checks.ts';
+import { dnsLabel, each, oneOf } from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import { kind } from '../kind.ts';
 import {
@@ -73,16 +64,11 @@ function validateAllocation(allocation: AllocationResult, names: ReadonlySet<str
         : [invalid(`${at}.shareID`, result.shareID, 'must be a lowercase UUID in 8-4-4-4-12 format')]),
       ...each(result.tolerations, `${at}.tolerations`, validateDeviceToleration),
     ]),
-    ...listOf(devices?.config, `${path}.devices.config`, 2 * requestsMax, ({ source, requests, opaque }, at) => {
-      const sources = ['FromClaim', 'FromClass'];
-      const errors = source ? [] : [required(`${at}.source`)];
-      if (source && !sources.includes(source)) errors.push(notSupported(`${at}.source`, source, sources));
-      return [
-        ...errors,
-        ...validateRequestRefs(requests, `${at}.requests`, names),
-        ...validateOpaque(opaque, `${at}.opaque`),
-      ];
-    }),
+    ...listOf(devices?.config, `${path}.devices.config`, 2 * requestsMax, ({ source, requests, opaque }, at) => [
+      ...oneOf(`${at}.source`, source, ['FromClaim', 'FromClass']),
+      ...validateRequestRefs(requests, `${at}.requests`, names),
+      ...validateOpaque(opaque, `${at}.opaque`),
+    ]),
     ...(nodeSelector ? validateNodeSelector(nodeSelector, `${path}.nodeSelector`) : []),
   ];
 }

@@ -1,13 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import {
-  forbidden,
-  invalid,
-  newErrors,
-  notSupported,
-  required,
-  tooLong,
-  type FieldError,
-} from '../../meta/field-error.ts';
+import { forbidden, invalid, newErrors, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isLabelValue } from '../../meta/names.ts';
 import { validateImmutable } from '../../meta/object-meta.ts';
 import type {
@@ -20,7 +12,15 @@ import type {
   ResourceSliceSpec,
 } from '../../types/resource-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { dnsLabel, dnsSubdomain, each, named, qualifiedName, requiredLabel } from '../../validation/field-checks.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  each,
+  named,
+  oneOf,
+  qualifiedName,
+  requiredLabel,
+} from '../../validation/field-checks.ts';
 import { validateNodeSelector } from '../../validation/scheduling.ts';
 import { listOf, poolName } from './device-claim-validation.ts';
 import { validateIdentifier, validatePartitionAttribute } from './partition-attribute.ts';
@@ -83,9 +83,7 @@ const mapOf = <T>(
 export function validateTaint({ key, value = '', effect }: DeviceTaint, path: string): FieldError[] {
   const errors = qualifiedName(`${path}.key`, key ?? '');
   if (value !== '') errors.push(...named(`${path}.value`, value, isLabelValue(value)));
-  if (!effect) errors.push(required(`${path}.effect`));
-  else if (!taintEffects.includes(effect)) errors.push(notSupported(`${path}.effect`, effect, taintEffects));
-  return errors;
+  return [...errors, ...oneOf(`${path}.effect`, effect, taintEffects)];
 }
 
 const validateCounters = (counters: Record<string, Counter> | undefined, path: string): FieldError[] => {

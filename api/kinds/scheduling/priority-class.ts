@@ -1,8 +1,9 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { forbidden, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PriorityClass } from '../../types/scheduling-v1.ts';
+import { oneOf } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 const userPriorityMax = 1_000_000_000;
@@ -21,12 +22,6 @@ function systemNameError(name: string, { value, globalDefault }: PriorityClass):
   return globalDefault ? `globalDefault of ${name} PriorityClass must be false` : '';
 }
 
-function validatePolicy(policy: string | undefined): FieldError[] {
-  if (policy === undefined || preemptionPolicies.includes(policy)) return [];
-  const at = 'preemptionPolicy';
-  return policy === '' ? [required(at)] : [notSupported(at, policy, preemptionPolicies)];
-}
-
 function validatePriorityClass(priorityClass: PriorityClass): FieldError[] {
   const errors = validateObjectMeta(priorityClass.metadata, false, nameIsDnsSubdomain);
   const name = priorityClass.metadata?.name ?? '';
@@ -37,7 +32,8 @@ function validatePriorityClass(priorityClass: PriorityClass): FieldError[] {
   } else if ((priorityClass.value ?? 0) > userPriorityMax) {
     errors.push(forbidden('value', `maximum allowed value of a user defined priority is ${userPriorityMax}`));
   }
-  return [...errors, ...validatePolicy(priorityClass.preemptionPolicy)];
+  const policy = priorityClass.preemptionPolicy;
+  return policy === undefined ? errors : [...errors, ...oneOf('preemptionPolicy', policy, preemptionPolicies)];
 }
 
 const validatePriorityClassUpdate = (after: PriorityClass, old: PriorityClass): FieldError[] => [
