@@ -1,13 +1,5 @@
 /** Validates the rules that select requests for webhooks and admission policies. */
-import {
-  duplicate,
-  forbidden,
-  invalid,
-  notSupported,
-  required,
-  tooMany,
-  type FieldError,
-} from '../meta/field-error.ts';
+import { forbidden, invalid, notSupported, required, tooMany, type FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { nameIsPathSegment } from '../meta/names.ts';
 import { compileExpression, environmentOf } from '../cel/admission-environment.ts';
@@ -19,7 +11,7 @@ import type {
   ParamRef,
   RuleWithOperations,
 } from '../types/admissionregistration-v1.ts';
-import { each, named, oneOfIfSet, qualifiedName } from './field-checks.ts';
+import { each, named, oneOfIfSet, qualifiedName, unique } from './field-checks.ts';
 
 export const failurePolicies = ['Fail', 'Ignore'];
 export const matchPolicies = ['Equivalent', 'Exact'];
@@ -88,11 +80,10 @@ export const validateRule = (rule: RuleWithOperations, path: string): FieldError
 
 const validateNamedRule = (rule: NamedRuleWithOperations, path: string): FieldError[] => {
   const seen = new Set<string>();
-  const names = each(rule.resourceNames, `${path}.resourceNames`, (name, at) => {
-    const repeated = seen.has(name) ? [duplicate(at, name)] : [];
-    seen.add(name);
-    return [...named(at, name, nameIsPathSegment(name, false)), ...repeated];
-  });
+  const names = each(rule.resourceNames, `${path}.resourceNames`, (name, at) => [
+    ...named(at, name, nameIsPathSegment(name, false)),
+    ...unique(seen, at, name),
+  ]);
   return [...names, ...validateRule(rule, path)];
 };
 
@@ -136,13 +127,11 @@ export const validateMatchConditions = (
   const seen = new Set<string>();
   const errors = each(list, path, ({ name, expression }, at) => {
     const text = expression?.trim() ?? '';
-    const own = [
+    return [
       ...(text === '' ? [required(`${at}.expression`)] : validateExpression(`${at}.expression`, text, env, [boolType])),
       ...(name ? qualifiedName(`${at}.name`, name) : [required(`${at}.name`)]),
-      ...(name && seen.has(name) ? [duplicate(`${at}.name`, name)] : []),
+      ...(name ? unique(seen, `${at}.name`, name) : []),
     ];
-    seen.add(name);
-    return own;
   });
   return [...(list.length > matchConditionsMax ? [tooMany(path, list.length, matchConditionsMax)] : []), ...errors];
 };

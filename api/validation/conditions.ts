@@ -1,6 +1,6 @@
-import { duplicate, invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
+import { invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import type { Condition } from '../types/meta-v1.ts';
-import { each, oneOf, qualifiedName } from './field-checks.ts';
+import { each, oneOf, qualifiedName, unique } from './field-checks.ts';
 
 const reason = /^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/;
 const reasonMessage =
@@ -33,8 +33,6 @@ export function validateConditions(conditions: readonly Condition[] | undefined,
   const seen = new Set<string>();
   return each(conditions, path, (condition, at) => {
     const { type = '' } = condition as Partial<Condition>;
-    const twice = seen.has(type) ? [duplicate(at, type)] : [];
-    seen.add(type);
-    return [...twice, ...validateCondition(condition, at)];
+    return [...unique(seen, at, type), ...validateCondition(condition, at)];
   });
 }

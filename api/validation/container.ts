@@ -16,6 +16,7 @@ import {
   pullPolicy,
   requiredLabel,
   requiredText,
+  unique,
 } from './field-checks.ts';
 import { isPortName } from '../meta/names.ts';
 import { validateLifecycle, validateProbe } from './probe.ts';
@@ -56,9 +57,7 @@ function validateHostPorts(containers: readonly Container[], path: string): Fiel
     each(container.ports, `${at}.ports`, (port, portAt) => {
       if (!port.hostPort) return [];
       const key = `${port.protocol}/${port.hostIP ?? ''}/${port.hostPort}`;
-      if (taken.has(key)) return [duplicate(`${portAt}.hostPort`, key)];
-      taken.add(key);
-      return [];
+      return unique(taken, `${portAt}.hostPort`, key);
     }),
   );
 }
@@ -160,9 +159,7 @@ function validateCommon(container: Container, context: PodContext, path: string)
 function validateResizePolicy(container: Container, context: PodContext, path: string): FieldError[] {
   const seen = new Set<string>();
   return each(container.resizePolicy, path, (policy, at) => {
-    const errors: FieldError[] = [];
-    if (seen.has(policy.resourceName)) errors.push(duplicate(at, policy.resourceName));
-    seen.add(policy.resourceName);
+    const errors = unique(seen, at, policy.resourceName);
     errors.push(...oneOf(path, policy.resourceName, ['cpu', 'memory']));
     errors.push(...oneOf(path, policy.restartPolicy, ['NotRequired', 'RestartContainer']));
     if (context.spec.restartPolicy === 'Never' && policy.restartPolicy === 'RestartContainer') {

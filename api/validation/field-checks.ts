@@ -1,5 +1,5 @@
 /** Field validators that many kinds share. Paths are strings: `spec.containers[0].name`. */
-import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { duplicate, type FieldError, forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import {
   isDns1035Label,
   isDns1123Label,
@@ -51,6 +51,13 @@ export function oneOf(path: string, value: string | undefined, supported: readon
 }
 export const oneOfIfSet = (path: string, value: string | undefined, supported: readonly string[]): FieldError[] =>
   value === undefined || supported.includes(value) ? [] : [notSupported(path, value, supported)];
+
+/** Adds `key` to `seen`, and reports a duplicate if it was already there. `shown` is the value in the message. */
+export function unique<T>(seen: Set<T>, path: string, key: T, shown: unknown = key): FieldError[] {
+  if (seen.has(key)) return [duplicate(path, shown)];
+  seen.add(key);
+  return [];
+}
 
 export const forbiddenIf = (condition: unknown, path: string, why: string): FieldError[] =>
   condition ? [forbidden(path, why)] : [];

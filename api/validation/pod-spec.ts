@@ -1,5 +1,5 @@
 /** Validates the specs of pods and pod templates. */
-import { duplicate, forbidden, invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
+import { forbidden, invalid, required, tooLong, type FieldError } from '../meta/field-error.ts';
 import { validateIp } from '../meta/ip.ts';
 import { validateLabels } from '../meta/labels.ts';
 import { isDns1123SubdomainWithUnderscore, isInRange } from '../meta/names.ts';
@@ -8,7 +8,17 @@ import { containersOf } from '../pods/containers.ts';
 import type { PodSpec, PodTemplateSpec } from '../types/core-v1.ts';
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from './container.ts';
 import { validateEnvFileVolumes } from './env.ts';
-import { dnsLabel, dnsSubdomain, each, forbiddenIf, named, oneOf, oneOfIfSet, qualifiedName } from './field-checks.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  each,
+  forbiddenIf,
+  named,
+  oneOf,
+  oneOfIfSet,
+  qualifiedName,
+  unique,
+} from './field-checks.ts';
 import { validateAnnotationsAgainstFields, validatePodAnnotations } from './pod-annotations.ts';
 import { validatePodLevelResources, validateResourceClaims } from './pod-resources.ts';
 import { validateResources } from './resources.ts';
@@ -100,12 +110,10 @@ function validateGates(spec: PodSpec, path: string): FieldError[] {
     ...each(spec.readinessGates, `${path}.readinessGates`, (gate, at) =>
       qualifiedName(`${at}.conditionType`, gate.conditionType),
     ),
-    ...each(spec.schedulingGates, `${path}.schedulingGates`, (gate, at) => {
-      const errors = qualifiedName(at, gate.name);
-      if (seen.has(gate.name)) errors.push(duplicate(at, gate.name));
-      seen.add(gate.name);
-      return errors;
-    }),
+    ...each(spec.schedulingGates, `${path}.schedulingGates`, (gate, at) => [
+      ...qualifiedName(at, gate.name),
+      ...unique(seen, at, gate.name),
+    ]),
     ...validateSchedulingGroup(spec, `${path}.schedulingGroup.podGroupName`),
   ];
 }

@@ -1,6 +1,6 @@
-import { duplicate, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import type { ValidatingAdmissionPolicyBinding } from '../../types/admissionregistration-v1.ts';
-import { each } from '../../validation/field-checks.ts';
+import { each, oneOfIfSet, unique } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 import { policyBindingColumns } from './policy-binding-columns.ts';
 import { validateBinding } from './policy-validation.ts';
@@ -10,11 +10,7 @@ const actions = ['Audit', 'Deny', 'Warn'];
 
 const validateActions = (path: string, list: readonly string[]): FieldError[] => {
   const seen = new Set<string>();
-  const errors = each(list, path, (action, at) => {
-    const repeated = seen.has(action) ? [duplicate(at, action)] : [];
-    seen.add(action);
-    return [...(actions.includes(action) ? [] : [notSupported(at, action, actions)]), ...repeated];
-  });
+  const errors = each(list, path, (action, at) => [...oneOfIfSet(at, action, actions), ...unique(seen, at, action)]);
   if (seen.has('Deny') && seen.has('Warn')) {
     const why =
       'must not contain both Deny and Warn (repeating the same validation failure information in the API response ' +

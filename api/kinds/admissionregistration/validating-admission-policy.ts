@@ -2,13 +2,13 @@ import { compileExpression, environmentOf } from '../../cel/admission-environmen
 import type { Environment } from '../../cel/environment.ts';
 import { boolType, nullType, stringType } from '../../cel/types.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { AuditAnnotation, ValidatingAdmissionPolicy, Validation } from '../../types/admissionregistration-v1.ts';
 import { validateExpression } from '../../validation/admission-rules.ts';
-import { each, oneOfIfSet, qualifiedName } from '../../validation/field-checks.ts';
+import { each, oneOfIfSet, qualifiedName, unique } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 import { paramKindText } from './policy-cells.ts';
 import { registrationDefaults } from './part-defaults.ts';
@@ -64,11 +64,10 @@ const validateAnnotations = ({ metadata, spec }: ValidatingAdmissionPolicy, env:
   const annotations = spec?.auditAnnotations ?? [];
   const path = 'spec.auditAnnotations';
   const seen = new Set<string>();
-  const errors = each(annotations, path, (annotation, at) => {
-    const repeated = seen.has(annotation.key) ? [duplicate(`${at}.key`, annotation.key)] : [];
-    seen.add(annotation.key);
-    return [...validateAnnotation(annotation, at, metadata?.name, env), ...repeated];
-  });
+  const errors = each(annotations, path, (annotation, at) => [
+    ...validateAnnotation(annotation, at, metadata?.name, env),
+    ...unique(seen, `${at}.key`, annotation.key),
+  ]);
   if (annotations.length <= auditAnnotationsMax) return errors;
   return [invalid(path, annotations, `must not have more than ${auditAnnotationsMax} auditAnnotations`), ...errors];
 };

@@ -1,5 +1,5 @@
 import { deepEqual } from '../../meta/deep-equal.ts';
-import { duplicate, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { isDns1123Subdomain, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
@@ -16,7 +16,7 @@ import {
   validateMatchConditions,
   validateRule,
 } from '../../validation/admission-rules.ts';
-import { each, oneOfIfSet } from '../../validation/field-checks.ts';
+import { each, oneOfIfSet, unique } from '../../validation/field-checks.ts';
 import {
   hasKnownReviewVersion,
   validateClientConfig,
@@ -90,16 +90,11 @@ const validateAll = (configuration: Configuration, lenient: Leniency): FieldErro
   const seen = new Set<string>();
   return [
     ...validateObjectMeta(configuration.metadata, false, nameIsDnsSubdomain),
-    ...each<Webhook>(configuration.webhooks, 'webhooks', (webhook, path) => {
-      const { name } = webhook;
-      const repeated = !lenient.names && name && seen.has(name) ? [duplicate(`${path}.name`, name)] : [];
-      seen.add(name);
-      return [
-        ...validateWebhook(webhook, path, lenient),
-        ...validateReviewVersions(`${path}.admissionReviewVersions`, versionsOf(webhook), lenient.versions),
-        ...repeated,
-      ];
-    }),
+    ...each<Webhook>(configuration.webhooks, 'webhooks', (webhook, path) => [
+      ...validateWebhook(webhook, path, lenient),
+      ...validateReviewVersions(`${path}.admissionReviewVersions`, versionsOf(webhook), lenient.versions),
+      ...(!lenient.names && webhook.name ? unique(seen, `${path}.name`, webhook.name) : []),
+    ]),
   ];
 };
 

@@ -8,7 +8,7 @@ import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition as Condition,
 } from '../../types/certificates-v1.ts';
-import { each, oneOf, oneOfIfSet } from '../../validation/field-checks.ts';
+import { each, oneOf, oneOfIfSet, unique } from '../../validation/field-checks.ts';
 import { validateSignerName } from '../../validation/signer-name.ts';
 
 const legacySigner = 'kubernetes.io/legacy-unknown';
@@ -60,12 +60,7 @@ function validateUsages(request: CertificateSigningRequest, old: CertificateSign
   }
   if (repeats(before)) return errors;
   const seen = new Set<string>();
-  const again = each(listed, at, (usage, usageAt) => {
-    const known = seen.has(usage);
-    seen.add(usage);
-    return known ? [duplicate(usageAt, usage)] : [];
-  });
-  return [...errors, ...again];
+  return [...errors, ...each(listed, at, (usage, usageAt) => unique(seen, usageAt, usage))];
 }
 
 function validateConditions(

@@ -1,10 +1,10 @@
 import { setOwn } from '../../meta/clone.ts';
-import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, millisOf, parseQuantity, quantityOf, unitsOf } from '../../meta/quantity.ts';
 import type { LimitRange, LimitRangeItem } from '../../types/core-v1.ts';
-import { each, qualifiedName } from '../../validation/field-checks.ts';
+import { each, qualifiedName, unique } from '../../validation/field-checks.ts';
 import { mayOvercommit, validateContainerResourceName, validateResourceName } from '../../validation/resource-names.ts';
 import { kind } from '../kind.ts';
 
@@ -112,12 +112,11 @@ function validateLimitRange(range: LimitRange): FieldError[] {
   const seen = new Set<string>();
   return [
     ...validateObjectMeta(range.metadata, true, nameIsDnsSubdomain),
-    ...each(range.spec?.limits, 'spec.limits', (limit, at) => {
-      const errors = validateType(limit.type ?? '', `${at}.type`);
-      if (seen.has(limit.type)) errors.push(duplicate(`${at}.type`, limit.type));
-      seen.add(limit.type);
-      return [...errors, ...validateItem(limit, at)];
-    }),
+    ...each(range.spec?.limits, 'spec.limits', (limit, at) => [
+      ...validateType(limit.type ?? '', `${at}.type`),
+      ...unique(seen, `${at}.type`, limit.type),
+      ...validateItem(limit, at),
+    ]),
   ];
 }
 

@@ -1,12 +1,12 @@
 import { age, nameOf, none, orNone, unknown } from '../../columns/cell-text.ts';
 import { conditionOf } from '../../meta/conditions.ts';
-import { duplicate, forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { fieldOr, fieldPaths } from '../../meta/fields.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Node, NodeSpec, NodeStatus } from '../../types/core-v1.ts';
-import { each } from '../../validation/field-checks.ts';
+import { each, unique } from '../../validation/field-checks.ts';
 import { validateQuantityValue } from '../../validation/resources.ts';
 import { validateTaints } from '../../validation/scheduling.ts';
 import { kind } from '../kind.ts';
@@ -48,12 +48,9 @@ function validateNodeUpdate(node: Node, old: Node): FieldError[] {
   const errors = validateStatusResources(node);
   const seen = new Set<string>();
   errors.push(
-    ...each(node.status?.addresses, 'status.addresses', (address, at) => {
-      const key = `${address.type}/${address.address}`;
-      const again = seen.has(key) ? [duplicate(at, address)] : [];
-      seen.add(key);
-      return again;
-    }),
+    ...each(node.status?.addresses, 'status.addresses', (address, at) =>
+      unique(seen, at, `${address.type}/${address.address}`, address),
+    ),
   );
   const before = old.spec?.podCIDRs ?? [];
   const now = node.spec?.podCIDRs ?? [];

@@ -1,7 +1,7 @@
-import { duplicate, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import type { ServiceSpec } from '../../types/core-v1.ts';
-import { oneOfIfSet } from '../../validation/field-checks.ts';
+import { oneOfIfSet, unique } from '../../validation/field-checks.ts';
 
 const ips = 'spec.clusterIPs';
 const families = ['IPv4', 'IPv6'];
@@ -22,9 +22,7 @@ function validateShape(spec: ServiceSpec): FieldError[] {
   const seen = new Set<string>();
   for (const [i, family] of (spec.ipFamilies ?? []).entries()) {
     const at = `spec.ipFamilies[${i}]`;
-    if (!families.includes(family)) errors.push(notSupported(at, family, families));
-    if (seen.has(family)) errors.push(duplicate(at, family));
-    seen.add(family);
+    errors.push(...oneOfIfSet(at, family, families), ...unique(seen, at, family));
   }
   const supported = ['PreferDualStack', 'RequireDualStack', 'SingleStack'];
   return [...errors, ...oneOfIfSet('spec.ipFamilyPolicy', spec.ipFamilyPolicy, supported)];

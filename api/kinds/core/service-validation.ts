@@ -1,4 +1,4 @@
-import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { parseIp, validateCidr, validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
@@ -16,6 +16,7 @@ import {
   protocols,
   qualifiedName,
   requiredSubdomain,
+  unique,
 } from '../../validation/field-checks.ts';
 import { validateRangesAnnotation, validateTopologyAnnotations } from './service-annotations.ts';
 import { isHeadless, validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
@@ -54,9 +55,7 @@ function validateType(spec: ServiceSpec): FieldError[] {
 function validatePort(port: ServicePort, at: string, many: boolean, names: Set<string>): FieldError[] {
   const errors: FieldError[] = [];
   if (port.name) {
-    errors.push(...dnsLabel(`${at}.name`, port.name));
-    if (names.has(port.name)) errors.push(duplicate(`${at}.name`, port.name));
-    names.add(port.name);
+    errors.push(...dnsLabel(`${at}.name`, port.name), ...unique(names, `${at}.name`, port.name));
   } else if (many) errors.push(required(`${at}.name`));
   return [
     ...errors,
@@ -79,18 +78,12 @@ function validatePorts(spec: ServiceSpec): FieldError[] {
   }
   return [
     ...errors,
-    ...each(spec.ports, 'spec.ports', (port, at) => {
-      const key = `${port.protocol}/${port.nodePort}`;
-      const again = Boolean(port.nodePort) && nodePorts.has(key);
-      nodePorts.add(key);
-      return again ? [duplicate(`${at}.nodePort`, port.nodePort)] : [];
-    }),
-    ...each(spec.ports, 'spec.ports', (port, at) => {
-      const key = `${port.protocol}/${port.port}`;
-      const again = ports.has(key);
-      ports.add(key);
-      return again ? [duplicate(at, { protocol: port.protocol, port: port.port })] : [];
-    }),
+    ...each(spec.ports, 'spec.ports', ({ protocol, nodePort }, at) =>
+      nodePort ? unique(nodePorts, `${at}.nodePort`, `${protocol}/${nodePort}`, nodePort) : [],
+    ),
+    ...each(spec.ports, 'spec.ports', ({ protocol, port }, at) =>
+      unique(ports, at, `${protocol}/${port}`, { protocol, port }),
+    ),
   ];
 }
 

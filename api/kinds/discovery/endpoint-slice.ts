@@ -1,6 +1,6 @@
 import { age, firstFew, nameOf, unset } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { duplicate, invalid, required, tooMany, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, tooMany, type FieldError } from '../../meta/field-error.ts';
 import { isIpv4, isIpv6, validateCanonicalIp, validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { isDns1123Label, isDns1123Subdomain, isLabelValue, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -16,6 +16,7 @@ import {
   oneOfIfSet,
   protocols,
   qualifiedName,
+  unique,
 } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
@@ -63,11 +64,10 @@ function validateHints(hints: EndpointHints | undefined, path: string): FieldErr
     if (list.length > hintsMax) return [...errors, tooMany(`${path}.${key}`, list.length, hintsMax)];
     const seen = new Set<string>();
     errors.push(
-      ...each(list, `${path}.${key}`, ({ name }, at) => {
-        const again = seen.has(name) ? [duplicate(`${at}.name`, name)] : [];
-        seen.add(name);
-        return [...again, ...named(`${at}.name`, name, check(name))];
-      }),
+      ...each(list, `${path}.${key}`, ({ name }, at) => [
+        ...unique(seen, `${at}.name`, name),
+        ...named(`${at}.name`, name, check(name)),
+      ]),
     );
   }
   return errors;
@@ -104,8 +104,7 @@ function validateSliceRest(slice: EndpointSlice): FieldError[] {
     ...each(ports, 'ports', (port, at) => {
       const name = port.name ?? '';
       const found = name ? dnsLabel(`${at}.name`, name) : [];
-      if (names.has(name)) found.push(duplicate(`${at}.name`, name));
-      names.add(name);
+      found.push(...unique(names, `${at}.name`, name));
       found.push(...oneOfIfSet(`${at}.protocol`, port.protocol ?? '', protocols));
       return port.appProtocol === undefined
         ? found

@@ -1,4 +1,4 @@
-import { duplicate, invalid, type FieldError } from '../../meta/field-error.ts';
+import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { dns1035Label, isDns1035Label, isDns1123Subdomain, regexMessage, type NameCheck } from '../../meta/names.ts';
 import { commonVersionOf } from '../../storageversion/encoding-status.ts';
 import type {
@@ -6,7 +6,7 @@ import type {
   StorageVersionCondition,
   StorageVersionStatus,
 } from '../../types/apiserverinternal-v1alpha1.ts';
-import { dnsSubdomain, each, qualifiedName, requiredText } from '../../validation/field-checks.ts';
+import { dnsSubdomain, each, qualifiedName, requiredText, unique } from '../../validation/field-checks.ts';
 
 const isEmpty = 'must be non-empty';
 const versionLabel = regexMessage(
@@ -90,12 +90,10 @@ function validateConditions(conditions: readonly StorageVersionCondition[] = [])
 export function validateReports(status: StorageVersionStatus = {}): FieldError[] {
   const seen = new Set<string>();
   return [
-    ...each(status.storageVersions, 'status.storageVersions', (report, at) => {
-      const id = report.apiServerID ?? '';
-      const twice = seen.has(id) ? [duplicate(`${at}.apiServerID`, id)] : [];
-      seen.add(id);
-      return [...twice, ...validateReport(report, at)];
-    }),
+    ...each(status.storageVersions, 'status.storageVersions', (report, at) => [
+      ...unique(seen, `${at}.apiServerID`, report.apiServerID ?? ''),
+      ...validateReport(report, at),
+    ]),
     ...validateCommonVersion(status),
     ...validateConditions(status.conditions),
   ];

@@ -1,10 +1,10 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, type FieldError } from '../../meta/field-error.ts';
+import { type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { RuntimeClass, Scheduling } from '../../types/node-v1.ts';
-import { each, requiredLabel } from '../../validation/field-checks.ts';
+import { each, requiredLabel, unique } from '../../validation/field-checks.ts';
 import { validateResources } from '../../validation/resources.ts';
 import { validateTolerations } from '../../validation/scheduling.ts';
 import { nodeLabelWarning } from '../../warnings/node-labels.ts';
@@ -18,10 +18,7 @@ function validateScheduling({ nodeSelector, tolerations }: Scheduling): FieldErr
     ...validateTolerations(tolerations, at),
     ...each(tolerations, at, (toleration, tolerationAt) => {
       const { key, operator, value, effect } = toleration;
-      const id = JSON.stringify([key, operator, value, effect]);
-      const again = seen.has(id);
-      seen.add(id);
-      return again ? [duplicate(tolerationAt, toleration)] : [];
+      return unique(seen, tolerationAt, JSON.stringify([key, operator, value, effect]), toleration);
     }),
   ];
 }

@@ -1,15 +1,7 @@
 /** Validation shared by ResourceClaims, ResourceClaimTemplates and DeviceClasses. */
 import { compileSelector } from '../../cel/device-selector.ts';
 import { isObject } from '../../../base/json-object.ts';
-import {
-  duplicate,
-  invalid,
-  notSupported,
-  required,
-  tooLong,
-  tooMany,
-  type FieldError,
-} from '../../meta/field-error.ts';
+import { invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isLabelValue } from '../../meta/names.ts';
 import type {
   DeviceClaim,
@@ -30,6 +22,7 @@ import {
   oneOf,
   qualifiedName,
   requiredSubdomain,
+  unique,
 } from '../../validation/field-checks.ts';
 import { validateFullName } from './partition-attribute.ts';
 
@@ -53,17 +46,14 @@ export function listOf<T>(
 ): FieldError[] {
   const count = items?.length ?? 0;
   if (count > max) return [tooMany(path, count, max)];
+  const errors = each(items, path, check);
+  if (keyOf === undefined) return errors;
   const seen = new Set<string>();
   const again = each(items, path, (item, at) => {
-    const key = keyOf?.(item);
-    const id = JSON.stringify(key);
-    if (keyOf === undefined || !seen.has(id)) {
-      seen.add(id);
-      return [];
-    }
-    return [duplicate(at, key)];
+    const key = keyOf(item);
+    return unique(seen, at, JSON.stringify(key), key);
   });
-  return [...each(items, path, check), ...again];
+  return [...errors, ...again];
 }
 
 function validateSelector({ cel }: DeviceSelector, path: string): FieldError[] {

@@ -1,5 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { duplicate, invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isDns1123SubdomainCaseless } from '../../meta/names.ts';
 import { validateImmutable } from '../../meta/object-meta.ts';
 import type {
@@ -11,7 +11,7 @@ import type {
   ShareableSummaryStatus,
 } from '../../types/resource-v1alpha3.ts';
 import { validateConditions } from '../../validation/conditions.ts';
-import { dnsSubdomain, named, requiredText } from '../../validation/field-checks.ts';
+import { dnsSubdomain, named, requiredText, unique } from '../../validation/field-checks.ts';
 import { listOf } from './device-claim-validation.ts';
 import { validateFullName } from './partition-attribute.ts';
 
@@ -45,11 +45,8 @@ function validatePartitions(path: string, partitions: readonly PartitionTypeStat
   const seen = new Set<string>();
   return listOf(partitions, path, summaryItemsMax, (partition, at) => {
     const { attribute, type, total, allocatable } = partition;
-    const key = JSON.stringify([attribute, type]);
-    const isRepeated = seen.has(key);
-    seen.add(key);
     return [
-      ...(isRepeated ? [duplicate(at, partition)] : []),
+      ...unique(seen, at, JSON.stringify([attribute, type]), partition),
       ...requiredText(`${at}.attribute`, attribute),
       ...requiredText(`${at}.type`, type),
       ...requiredCount(`${at}.total`, total),

@@ -1,23 +1,18 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { CSINode, CSINodeDriver } from '../../types/storage-v1.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
-import { each, qualifiedName } from '../../validation/field-checks.ts';
+import { each, qualifiedName, requiredText, unique } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 const nodeIdBytesMax = 256;
 
 function validateTopologyKeys(keys: readonly string[] | undefined, at: string): FieldError[] {
   const seen = new Set<string>();
-  return (keys ?? []).flatMap((key) => {
-    const errors = key === '' ? [required(at)] : [];
-    if (seen.has(key)) errors.push(duplicate(at, key));
-    seen.add(key);
-    return [...errors, ...qualifiedName(at, key)];
-  });
+  return (keys ?? []).flatMap((key) => [...requiredText(at, key), ...unique(seen, at, key), ...qualifiedName(at, key)]);
 }
 
 function validateNodeDrivers({ spec }: CSINode): FieldError[] {
@@ -29,9 +24,7 @@ function validateNodeDrivers({ spec }: CSINode): FieldError[] {
       errors.push(invalid(`${at}.nodeID`, nodeID, `must be ${nodeIdBytesMax} characters or less`));
     }
     errors.push(...validateNonnegative(allocatable?.count, `${at}.allocatable.count`));
-    if (names.has(name)) errors.push(duplicate(`${at}.name`, name));
-    names.add(name);
-    return [...errors, ...validateTopologyKeys(topologyKeys, at)];
+    return [...errors, ...unique(names, `${at}.name`, name), ...validateTopologyKeys(topologyKeys, at)];
   });
 }
 

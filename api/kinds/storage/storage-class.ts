@@ -4,7 +4,7 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { TopologySelectorLabelRequirement, TopologySelectorTerm } from '../../types/core-v1.ts';
 import type { StorageClass } from '../../types/storage-v1.ts';
-import { each, oneOf, oneOfIfSet, qualifiedName } from '../../validation/field-checks.ts';
+import { each, oneOf, oneOfIfSet, qualifiedName, unique } from '../../validation/field-checks.ts';
 import { defaultStorageClassOf } from '../../volumes/default-storage-class.ts';
 import { nodeLabelWarning } from '../../warnings/node-labels.ts';
 import { kind } from '../kind.ts';
@@ -14,11 +14,7 @@ function validateTopologyRequirement({ key, values }: TopologySelectorLabelRequi
   const seen = new Set<string>();
   return [
     ...(values?.length ? [] : [required(`${at}.values`)]),
-    ...each(values, `${at}.values`, (value, valueAt) => {
-      const again = seen.has(value);
-      seen.add(value);
-      return again ? [duplicate(valueAt, value)] : [];
-    }),
+    ...each(values, `${at}.values`, (value, valueAt) => unique(seen, valueAt, value)),
     ...qualifiedName(`${at}.key`, key),
   ];
 }
@@ -29,12 +25,10 @@ function validateTopologies(terms: TopologySelectorTerm[] | undefined, path: str
   return each(terms, path, (term, at) => {
     const list = term.matchLabelExpressions ?? [];
     const keys = new Set<string>();
-    const errors = each(list, `${at}.matchLabelExpressions`, (requirement, requirementAt) => {
-      const own = validateTopologyRequirement(requirement, requirementAt);
-      if (keys.has(requirement.key)) own.push(duplicate(`${requirementAt}.key`, requirement.key));
-      keys.add(requirement.key);
-      return own;
-    });
+    const errors = each(list, `${at}.matchLabelExpressions`, (requirement, requirementAt) => [
+      ...validateTopologyRequirement(requirement, requirementAt),
+      ...unique(keys, `${requirementAt}.key`, requirement.key),
+    ]);
     const id = list
       .map(({ key, values }) => JSON.stringify([key, [...new Set(values)].sort()]))
       .sort()
