@@ -99,8 +99,11 @@ export function intOrPercent(path: string, value: number | string | undefined): 
   return (value ?? 0) < 0 ? [invalid(path, value, 'must be greater than or equal to 0')] : [];
 }
 
+export const atMost100Percent = (path: string, value: number | string | undefined): FieldError[] =>
+  (percentOf(value) ?? 0) > 100 ? [invalid(path, value, 'must not be greater than 100%')] : [];
+
 /** Returns 25 for `25%`; undefined if the value is not a percentage. */
-export const percentOf = (value: number | string | undefined): number | undefined =>
+const percentOf = (value: number | string | undefined): number | undefined =>
   typeof value === 'string' && /^[0-9]+%$/.test(value) ? Number(value.slice(0, -1)) : undefined;
 /** True for 0 and `0%`. Any other string is parsed as a number, and counts as 0 if it is not one. */
 export const isZeroIntOrPercent = (value: number | string | undefined): boolean =>

@@ -64,19 +64,29 @@ type Counts<K extends string> = Partial<Record<K, number>> | undefined;
 export const validateCounts = <K extends string>(status: Counts<K>, keys: readonly K[]): FieldError[] =>
   keys.flatMap((key) => validateNonnegative(status?.[key], `status.${key}`));
 
-/** Checks that none of the status fields in `keys` exceeds `status.replicas`. */
-export function validatePartsOfReplicas<K extends string>(
-  status: (Counts<K> & { replicas?: number }) | undefined,
-  keys: readonly K[],
-): FieldError[] {
-  const all = status?.replicas ?? 0;
-  return keys.flatMap((key) => {
-    const count = (status as Counts<K>)?.[key] ?? 0;
-    return count > all ? [invalid(`status.${key}`, count, 'cannot be greater than status.replicas')] : [];
-  });
-}
-
 export const validateCollisionCount = (now: number | undefined, before: number | undefined): FieldError[] =>
   before !== undefined && (now ?? 0) < before
     ? [invalid('status.collisionCount', now ?? 0, 'cannot be decremented')]
     : [];
+
+/**
+ * Validates a workload's status: `counts` must not be negative, `parts` must not exceed `status.replicas`, and available
+ * replicas must not exceed ready ones. `readyName` is how that last error names the field.
+ */
+export function validateReplicaCounts<K extends string>(
+  status: (Counts<K> & { replicas?: number; readyReplicas?: number; availableReplicas?: number }) | undefined,
+  counts: readonly K[],
+  parts: readonly K[],
+  readyName = 'readyReplicas',
+): FieldError[] {
+  const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status ?? {};
+  const errors = validateCounts(status, counts);
+  for (const key of parts) {
+    const count = (status as Counts<K>)?.[key] ?? 0;
+    if (count > replicas) errors.push(invalid(`status.${key}`, count, 'cannot be greater than status.replicas'));
+  }
+  if (availableReplicas > readyReplicas) {
+    errors.push(invalid('status.availableReplicas', availableReplicas, `cannot be greater than ${readyName}`));
+  }
+  return errors;
+}

@@ -6,7 +6,7 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { DaemonSet, DaemonSetSpec } from '../../types/apps-v1.ts';
-import { intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
+import { atMost100Percent, intOrPercent, isZeroIntOrPercent } from '../../validation/field-checks.ts';
 import { validatePodTemplate } from '../../validation/pod-spec.ts';
 import {
   labelsDoNotMatch,
@@ -26,11 +26,7 @@ function validateRollingUpdate(spec: DaemonSetSpec): FieldError[] {
   if (!rolling) return [required(at)];
   const keys = ['maxUnavailable', 'maxSurge'] as const;
   const errors = keys.flatMap((key) => intOrPercent(`${at}.${key}`, rolling[key]));
-  for (const key of keys) {
-    const value = rolling[key] ?? 0;
-    if ((percentOf(value) ?? 0) <= 100) continue;
-    errors.push(invalid(`${at}.${key}`, value, 'must not be greater than 100%'));
-  }
+  for (const key of keys) errors.push(...atMost100Percent(`${at}.${key}`, rolling[key]));
   const { maxUnavailable, maxSurge } = rolling;
   const isUnavailableZero = isZeroIntOrPercent(maxUnavailable);
   const isSurgeZero = isZeroIntOrPercent(maxSurge);

@@ -56,6 +56,9 @@ void t.test('Deployment validation checks the selector, the strategy and the rep
   t.strictSame(validateStatusUpdate(deployment, status, fine).map(errorText), [
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ]);
+  t.strictSame(validateStatusUpdate(deployment, { ...fine, status: { collisionCount: -1 } }, fine).map(errorText), [
+    'status.collisionCount: Invalid value: -1: must be greater than or equal to 0',
+  ]);
   t.end();
 });
 

@@ -4,8 +4,12 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { Deployment, DeploymentSpec, DeploymentStrategy } from '../../types/apps-v1.ts';
-import { intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
-import { validateSelectorAndTemplate, validateCounts, validatePartsOfReplicas } from '../../validation/workload.ts';
+import { atMost100Percent, intOrPercent, isZeroIntOrPercent } from '../../validation/field-checks.ts';
+import {
+  validateCollisionCount,
+  validateReplicaCounts,
+  validateSelectorAndTemplate,
+} from '../../validation/workload.ts';
 import { newPodNameWarnings, workloadWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
 import { workloadScale } from './workload-scale.ts';
@@ -21,14 +25,10 @@ function validateStrategy(strategy: DeploymentStrategy | undefined, path: string
   if (!rolling) return [required(at, 'this should be defaulted and never be nil')];
   const { maxUnavailable, maxSurge } = rolling;
   const errors = [...intOrPercent(`${at}.maxUnavailable`, maxUnavailable), ...intOrPercent(`${at}.maxSurge`, maxSurge)];
-  const shown = maxUnavailable ?? 0;
   if (isZeroIntOrPercent(maxUnavailable) && isZeroIntOrPercent(maxSurge)) {
-    errors.push(invalid(`${at}.maxUnavailable`, shown, 'may not be 0 when `maxSurge` is 0'));
+    errors.push(invalid(`${at}.maxUnavailable`, maxUnavailable ?? 0, 'may not be 0 when `maxSurge` is 0'));
   }
-  if ((percentOf(maxUnavailable) ?? 0) > 100) {
-    errors.push(invalid(`${at}.maxUnavailable`, shown, 'must not be greater than 100%'));
-  }
-  return errors;
+  return [...errors, ...atMost100Percent(`${at}.maxUnavailable`, maxUnavailable)];
 }
 
 function validateSpec(spec: DeploymentSpec): FieldError[] {
@@ -73,19 +73,10 @@ const counts = [
   'collisionCount',
 ] as const;
 
-function validateDeploymentStatusUpdate(deployment: Deployment, old: Deployment): FieldError[] {
-  const status = deployment.status ?? {};
-  const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
-  const errors = [...validateCounts(status, counts), ...validatePartsOfReplicas(status, parts)];
-  if ((status.availableReplicas ?? 0) > (status.readyReplicas ?? 0)) {
-    const why = 'cannot be greater than readyReplicas';
-    errors.push(invalid('status.availableReplicas', status.availableReplicas, why));
-  }
-  if ((status.collisionCount ?? 0) < (old.status?.collisionCount ?? 0)) {
-    errors.push(invalid('status.collisionCount', status.collisionCount ?? 0, 'cannot be decremented'));
-  }
-  return errors;
-}
+const validateDeploymentStatusUpdate = ({ status }: Deployment, old: Deployment): FieldError[] => [
+  ...validateReplicaCounts(status, counts, ['updatedReplicas', 'readyReplicas', 'availableReplicas']),
+  ...validateCollisionCount(status?.collisionCount, old.status?.collisionCount),
+];
 
 function deploymentDefaults(deployment: Deployment): void {
   const spec = deployment.spec;

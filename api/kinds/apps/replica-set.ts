@@ -1,10 +1,10 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
-import { invalid, type FieldError } from '../../meta/field-error.ts';
+import { type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { ReplicaSet, ReplicaSetSpec } from '../../types/apps-v1.ts';
-import { validateSelectorAndTemplate, validateCounts, validatePartsOfReplicas } from '../../validation/workload.ts';
+import { validateReplicaCounts, validateSelectorAndTemplate } from '../../validation/workload.ts';
 import { newPodNameWarnings, workloadWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
 import { workloadScale } from './workload-scale.ts';
@@ -38,15 +38,8 @@ const counts = [
   'terminatingReplicas',
 ] as const;
 
-function validateReplicaSetStatusUpdate(replicaSet: ReplicaSet): FieldError[] {
-  const { status } = replicaSet;
-  const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
-  const errors = [...validateCounts(status, counts), ...validatePartsOfReplicas(status, parts)];
-  if ((status?.availableReplicas ?? 0) > (status?.readyReplicas ?? 0)) {
-    errors.push(invalid('status.availableReplicas', status?.availableReplicas, 'cannot be greater than readyReplicas'));
-  }
-  return errors;
-}
+const validateReplicaSetStatusUpdate = ({ status }: ReplicaSet): FieldError[] =>
+  validateReplicaCounts(status, counts, ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas']);
 
 function replicaSetDefaults(replicaSet: { spec?: { replicas?: number } }): void {
   if (replicaSet.spec !== undefined) replicaSet.spec.replicas ??= 1;

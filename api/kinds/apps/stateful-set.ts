@@ -8,13 +8,12 @@ import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../types/apps-v1.ts';
 import type { PodTemplateSpec, Volume } from '../../types/core-v1.ts';
 import { validateClaimSpec } from '../../validation/claim-spec.ts';
-import { dnsLabel, intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
+import { atMost100Percent, dnsLabel, intOrPercent, isZeroIntOrPercent } from '../../validation/field-checks.ts';
 import { validatePodTemplate } from '../../validation/pod-spec.ts';
 import {
   refuseEmptySelector,
   validateCollisionCount,
-  validateCounts,
-  validatePartsOfReplicas,
+  validateReplicaCounts,
   validateRunsForever,
   validateTemplateLabels,
 } from '../../validation/workload.ts';
@@ -36,9 +35,7 @@ function validateRollingUpdate(spec: StatefulSetSpec): FieldError[] {
   const maxUnavailablePath = `${at}.maxUnavailable`;
   errors.push(...intOrPercent(maxUnavailablePath, maxUnavailable));
   if (isZeroIntOrPercent(maxUnavailable)) errors.push(invalid(maxUnavailablePath, maxUnavailable, 'cannot be 0'));
-  if ((percentOf(maxUnavailable) ?? 0) > 100)
-    errors.push(invalid(maxUnavailablePath, maxUnavailable, 'must not be greater than 100%'));
-  return errors;
+  return [...errors, ...atMost100Percent(maxUnavailablePath, maxUnavailable)];
 }
 
 function validateStrategy(spec: StatefulSetSpec): FieldError[] {
@@ -142,17 +139,10 @@ const counts = [
 ] as const;
 const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
 
-function validateStatefulSetStatusUpdate(set: StatefulSet, old: StatefulSet): FieldError[] {
-  const { status } = set;
-  const available = status?.availableReplicas ?? 0;
-  const why = 'cannot be greater than status.readyReplicas';
-  return [
-    ...validateCounts(status, counts),
-    ...validatePartsOfReplicas(status, parts),
-    ...(available > (status?.readyReplicas ?? 0) ? [invalid('status.availableReplicas', available, why)] : []),
-    ...validateCollisionCount(status?.collisionCount, old.status?.collisionCount),
-  ];
-}
+const validateStatefulSetStatusUpdate = ({ status }: StatefulSet, old: StatefulSet): FieldError[] => [
+  ...validateReplicaCounts(status, counts, parts, 'status.readyReplicas'),
+  ...validateCollisionCount(status?.collisionCount, old.status?.collisionCount),
+];
 
 function statefulSetWarnings(set: StatefulSet, old: StatefulSet | undefined): string[] {
   const warnings = workloadWarnings(set, old);

@@ -1,6 +1,6 @@
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta } from '../../meta/object-meta.ts';
+import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity, zeroQuantity } from '../../meta/quantity.ts';
 import type {
   CrossVersionObjectReference,
@@ -10,6 +10,7 @@ import type {
   HPAScalingRules,
 } from '../../types/autoscaling-v2.ts';
 import { each, oneOfIfSet } from '../../validation/field-checks.ts';
+import { validateCounts } from '../../validation/workload.ts';
 import { validateMetrics, validateReference } from './metrics-validation.ts';
 
 const windowSecondsMax = 3600;
@@ -73,9 +74,7 @@ function validateSpec(spec: HorizontalPodAutoscalerSpec, old: HorizontalPodAutos
     ...validateRules(behavior?.scaleUp, 'spec.behavior.scaleUp'),
     ...validateRules(behavior?.scaleDown, 'spec.behavior.scaleDown'),
     // kube-apiserver reports the following errors last
-    ...(minReplicas !== undefined && minReplicas < 0
-      ? [invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 0')]
-      : []),
+    ...validateNonnegative(minReplicas, 'spec.minReplicas'),
     ...(maxReplicas === 0 ? [required(at)] : []),
     ...(maxReplicas < 0 ? [invalid(at, maxReplicas, 'must be greater than or equal to 1')] : []),
   ];
@@ -83,15 +82,6 @@ function validateSpec(spec: HorizontalPodAutoscalerSpec, old: HorizontalPodAutos
 
 const specOf = ({ spec }: HorizontalPodAutoscaler): HorizontalPodAutoscalerSpec =>
   spec ?? ({} as HorizontalPodAutoscalerSpec);
-
-function validateStatus({ status }: HorizontalPodAutoscaler): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const field of ['currentReplicas', 'desiredReplicas'] as const) {
-    const count = status?.[field] ?? 0;
-    if (count < 0) errors.push(invalid(`status.${field}`, count, 'must be greater than or equal to 0'));
-  }
-  return errors;
-}
 
 export const validateAutoscaler = (object: HorizontalPodAutoscaler): FieldError[] => [
   ...validateObjectMeta(object.metadata, true, nameIsDnsSubdomain),
@@ -101,4 +91,5 @@ export const validateAutoscaler = (object: HorizontalPodAutoscaler): FieldError[
 export const validateAutoscalerUpdate = (object: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): FieldError[] =>
   validateSpec(specOf(object), specOf(old));
 
-export const validateAutoscalerStatus = (object: HorizontalPodAutoscaler): FieldError[] => validateStatus(object);
+export const validateAutoscalerStatus = ({ status }: HorizontalPodAutoscaler): FieldError[] =>
+  validateCounts(status, ['currentReplicas', 'desiredReplicas']);

@@ -7,6 +7,7 @@ import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { fieldImmutable, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Job, JobSpec } from '../../types/batch-v1.ts';
 import type { PodSpec, PodTemplateSpec } from '../../types/core-v1.ts';
+import { labelsDoNotMatch } from '../../validation/workload.ts';
 import { validateSpecBody } from './job-spec-validation.ts';
 
 /** Labels of a Job's pods: the legacy keys and the domain-prefixed ones. */
@@ -23,8 +24,7 @@ function validateSpec(spec: JobSpec, path: string): FieldError[] {
   if (wrong.length > 0) return [...errors, ...wrong];
   const labels = spec.template?.metadata?.labels;
   if (matcherOfSelector(spec.selector).matches(labels)) return errors;
-  const why = '`selector` does not match template `labels`';
-  return [...errors, invalid(`${path}.template.metadata.labels`, labels, why)];
+  return [...errors, labelsDoNotMatch(labels, `${path}.template`)];
 }
 
 function validateHasLabel(labels: Record<string, string>, key: string, expected: string): FieldError[] {

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta } from '../../meta/object-meta.ts';
+import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Lease } from '../../types/coordination-v1.ts';
 import { kind } from '../kind.ts';
 import { validateStrategy } from './lease-strategy.ts';
@@ -12,9 +12,7 @@ function validateSpec(lease: Lease): FieldError[] {
   if (duration !== undefined && duration <= 0) {
     errors.push(invalid('spec.leaseDurationSeconds', duration, 'must be greater than 0'));
   }
-  if (transitions !== undefined && transitions < 0) {
-    errors.push(invalid('spec.leaseTransitions', transitions, 'must be greater than or equal to 0'));
-  }
+  errors.push(...validateNonnegative(transitions, 'spec.leaseTransitions'));
   if (strategy !== undefined) errors.push(...validateStrategy(strategy));
   if (preferredHolder && !strategy) {
     errors.push(forbidden('spec.preferredHolder', 'may only be specified if `strategy` is defined'));

@@ -1,5 +1,5 @@
 import { age, containerCells, labelsText, nameOf } from '../../columns/cell-text.ts';
-import { invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { required, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { matcherOfSet } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -7,12 +7,7 @@ import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.ts';
 import { validatePodTemplate } from '../../validation/pod-spec.ts';
-import {
-  labelsDoNotMatch,
-  validateCounts,
-  validatePartsOfReplicas,
-  validateRunsForever,
-} from '../../validation/workload.ts';
+import { labelsDoNotMatch, validateReplicaCounts, validateRunsForever } from '../../validation/workload.ts';
 import { newPodNameWarnings, workloadWarnings } from '../../warnings/workload-warnings.ts';
 import { workloadScale } from '../apps/workload-scale.ts';
 import { kind } from '../kind.ts';
@@ -50,15 +45,8 @@ const validateReplicationControllerUpdate = (controller: ReplicationController):
 
 const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
 
-function validateReplicationControllerStatusUpdate({ status }: ReplicationController): FieldError[] {
-  const available = status?.availableReplicas ?? 0;
-  const tooMany = available > (status?.readyReplicas ?? 0);
-  return [
-    ...validateCounts(status, ['replicas', ...parts, 'observedGeneration']),
-    ...validatePartsOfReplicas(status, parts),
-    ...(tooMany ? [invalid('status.availableReplicas', available, 'cannot be greater than readyReplicas')] : []),
-  ];
-}
+const validateReplicationControllerStatusUpdate = ({ status }: ReplicationController): FieldError[] =>
+  validateReplicaCounts(status, ['replicas', ...parts, 'observedGeneration'], parts);
 
 /** Selector and labels default to the labels of the template. */
 function replicationControllerDefaults(controller: ReplicationController): void {

@@ -5,16 +5,16 @@ import { nameIsPathSegment } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetSpec } from '../../types/policy-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
-import { intOrPercent, oneOfIfSet, percentOf } from '../../validation/field-checks.ts';
+import { atMost100Percent, intOrPercent, oneOfIfSet } from '../../validation/field-checks.ts';
+import { validateCounts } from '../../validation/workload.ts';
 import { kind } from '../kind.ts';
 
 const unhealthyPolicies = ['AlwaysAllow', 'IfHealthyBudget'];
 
-function validateIntOrPercent(path: string, value: number | string | undefined): FieldError[] {
-  if (value === undefined) return [];
-  const errors = intOrPercent(path, value);
-  return (percentOf(value) ?? 0) > 100 ? [...errors, invalid(path, value, 'must not be greater than 100%')] : errors;
-}
+const validateIntOrPercent = (path: string, value: number | string | undefined): FieldError[] => [
+  ...intOrPercent(path, value),
+  ...atMost100Percent(path, value),
+];
 
 const shown = (spec: PodDisruptionBudgetSpec): object => ({
   MinAvailable: spec.minAvailable,
@@ -37,14 +37,10 @@ function validateSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
 
 const counts = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const;
 
-function validateStatus({ status }: PodDisruptionBudget): FieldError[] {
-  const errors = validateConditions(status?.conditions, 'status.conditions');
-  for (const field of counts) {
-    const count = status?.[field] ?? 0;
-    if (count < 0) errors.push(invalid(`status.${field}`, count, 'must be greater than or equal to 0'));
-  }
-  return errors;
-}
+const validateStatus = ({ status }: PodDisruptionBudget): FieldError[] => [
+  ...validateConditions(status?.conditions, 'status.conditions'),
+  ...validateCounts(status, counts),
+];
 
 export const podDisruptionBudget = kind<PodDisruptionBudget>({
   group: 'policy',
@@ -58,7 +54,7 @@ export const podDisruptionBudget = kind<PodDisruptionBudget>({
     return errors.length > 0 ? errors : validateObjectMeta(budget.metadata, true, nameIsPathSegment);
   },
   validateUpdate: (budget) => validateSpec(budget.spec ?? {}),
-  validateStatusUpdate: (budget) => validateStatus(budget),
+  validateStatusUpdate: validateStatus,
   prepareForCreate(object) {
     object.status = { disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 };
   },
