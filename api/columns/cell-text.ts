@@ -1,6 +1,7 @@
 /** Formats the table cells that several kinds share, with the text that kubectl shows. */
+import { matcherOfSelector, SelectorError } from '../meta/labels.ts';
 import type { Container, PodTemplateSpec } from '../types/core-v1.ts';
-import type { LabelSelector, LabelSelectorRequirement, ObjectMeta } from '../types/meta-v1.ts';
+import type { LabelSelector, ObjectMeta } from '../types/meta-v1.ts';
 import { since } from './human-duration.ts';
 
 export const none = '<none>';
@@ -20,29 +21,15 @@ export function labelsText(labels: Record<string, string> | undefined): string {
   return orNone(pairs.sort().join(','));
 }
 
-function requirementText(requirement: LabelSelectorRequirement): string {
-  const values = [...(requirement.values ?? [])].sort().join(',');
-  const forms: Record<string, string> = {
-    In: `${requirement.key} in (${values})`,
-    NotIn: `${requirement.key} notin (${values})`,
-    Exists: requirement.key,
-    DoesNotExist: `!${requirement.key}`,
-  };
-  return forms[requirement.operator] ?? '<error>';
-}
-
 /** Formats a selector in the syntax of `-l`: `app=a,tier in (x,y)`. Returns `empty` for an empty selector. */
 export function selectorText(selector: LabelSelector | undefined, empty = none): string {
   if (selector === undefined || selector === null) return none;
-  const terms: [string, string][] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => [
-    key,
-    `${key}=${value}`,
-  ]);
-  for (const requirement of selector.matchExpressions ?? []) {
-    terms.push([requirement.key, requirementText(requirement)]);
+  try {
+    return matcherOfSelector(selector).toString() || empty;
+  } catch (error) {
+    if (error instanceof SelectorError) return '<error>';
+    throw error;
   }
-  terms.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
-  return terms.length === 0 ? empty : terms.map(([, text]) => text).join(',');
 }
 
 /** Returns two comma-separated lists: the containers' names and their images. */

@@ -275,23 +275,26 @@ export function validateLabels(labels: Labels | undefined, path: string): FieldE
   return errors;
 }
 
+/** Checks that the operators In and NotIn have values, and that Exists and DoesNotExist have none. */
+export function validateValueCount({ operator, values }: LabelSelectorRequirement, at: string): FieldError[] {
+  if ((operator === 'In' || operator === 'NotIn') && !values?.length) {
+    return [required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'")];
+  }
+  if ((operator === 'Exists' || operator === 'DoesNotExist') && values?.length) {
+    return [forbidden(`${at}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")];
+  }
+  return [];
+}
+
 /** With `anyOperator`, unknown operators are accepted. */
 export function validateLabelRequirement(
   requirement: LabelSelectorRequirement,
   at: string,
   anyOperator = false,
 ): FieldError[] {
-  const errors: FieldError[] = [];
+  const errors = validateValueCount(requirement, at);
   const values = requirement.values ?? [];
-  if (requirement.operator === 'In' || requirement.operator === 'NotIn') {
-    if (values.length === 0) {
-      errors.push(required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
-    }
-  } else if (requirement.operator === 'Exists' || requirement.operator === 'DoesNotExist') {
-    if (values.length > 0) {
-      errors.push(forbidden(`${at}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
-    }
-  } else if (!anyOperator) {
+  if (!anyOperator && !Object.hasOwn(objectOperators, requirement.operator)) {
     errors.push(invalid(`${at}.operator`, requirement.operator, 'not a valid selector operator'));
   }
   for (const message of isQualifiedName(requirement.key)) errors.push(invalid(`${at}.key`, requirement.key, message));

@@ -33,11 +33,9 @@ export function nodeSelectorTerm(term: NodeSelectorTerm): Selects {
     labels.matches(metadata?.labels) && (fields.empty || fields.matches({ 'metadata.name': metadata?.name ?? '' }));
 }
 
-const nodeMatchesTerm = (node: Node, term: NodeSelectorTerm): boolean => nodeSelectorTerm(term)(node);
-
 /** True if the node matches one of the terms. */
 export const nodeMatchesSelector = (node: Node, selector: NodeSelector): boolean =>
-  selector.nodeSelectorTerms.some((term) => nodeMatchesTerm(node, term));
+  selector.nodeSelectorTerms.some((term) => nodeSelectorTerm(term)(node));
 
 /** Parses the pod's nodeSelector and required node affinity once, and returns a function that tests a node. */
 export function nodeSelectionOf({ spec }: Pod): Selects {

@@ -1,6 +1,6 @@
 /** Validates scheduling constraints: affinity, tolerations, taints and topology spread. */
 import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { validateLabelSelector } from '../meta/labels.ts';
+import { validateLabelSelector, validateValueCount } from '../meta/labels.ts';
 import { isLabelValue } from '../meta/names.ts';
 import type {
   Affinity,
@@ -19,29 +19,14 @@ import { dnsLabel, dnsSubdomain, each, named, oneOf, oneOfIfSet, qualifiedName }
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
 function validateRequirement(requirement: NodeSelectorRequirement, path: string, strictValues: boolean): FieldError[] {
+  const { operator } = requirement;
   const values = requirement.values ?? [];
-  const errors: FieldError[] = [];
-  switch (requirement.operator) {
-    case 'In':
-    case 'NotIn':
-      if (values.length === 0) {
-        errors.push(required(`${path}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
-      }
-      break;
-    case 'Exists':
-    case 'DoesNotExist':
-      if (values.length > 0) {
-        errors.push(forbidden(`${path}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
-      }
-      break;
-    case 'Gt':
-    case 'Lt':
-      if (values.length !== 1) {
-        errors.push(required(`${path}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
-      }
-      break;
-    default:
-      errors.push(invalid(`${path}.operator`, requirement.operator, 'not a valid selector operator'));
+  const errors = validateValueCount(requirement, path);
+  if ((operator === 'Gt' || operator === 'Lt') && values.length !== 1) {
+    errors.push(required(`${path}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
+  }
+  if (!['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'].includes(operator)) {
+    errors.push(invalid(`${path}.operator`, operator, 'not a valid selector operator'));
   }
   errors.push(...qualifiedName(`${path}.key`, requirement.key));
   if (strictValues)

@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { pinnedValue } from '../../api/meta/fields.ts';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
@@ -28,7 +29,7 @@ export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
   const { namespace, labelSelector, fieldSelector, includes = () => true } = scope;
   if (namespace !== undefined && metadata.namespace !== namespace) return false;
   if (labelSelector !== undefined && !parseLabelSelector(labelSelector).matches(metadata.labels)) return false;
-  const name = /^metadata\.name=(.*)$/.exec(fieldSelector ?? '')?.[1];
+  const name = pinnedValue(fieldSelector ?? '', 'metadata.name');
   if (name !== undefined && metadata.name !== name) return false;
   return includes({ metadata } satisfies Pod);
 }
@@ -42,7 +43,7 @@ async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly
 
 /** Returns the nodes to ask: only one if the scope selects pods by node name, otherwise all. */
 async function nodeNames(client: KubeClient, { fieldSelector }: PodScope): Promise<string[]> {
-  const only = /^spec\.nodeName=(.*)$/.exec(fieldSelector ?? '')?.[1];
+  const only = pinnedValue(fieldSelector ?? '', 'spec.nodeName');
   if (only !== undefined) return [only];
   const { items } = await client.resource(nodes, { metadataOnly: true }).list();
   return items.flatMap(({ metadata }) => metadata?.name ?? []);

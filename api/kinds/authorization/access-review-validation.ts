@@ -1,6 +1,6 @@
 /** Validates the specs of access reviews. */
-import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { validateLabelRequirement } from '../../meta/labels.ts';
+import { invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { validateLabelRequirement, validateValueCount } from '../../meta/labels.ts';
 import type {
   FieldSelectorAttributes,
   LabelSelectorAttributes,
@@ -9,19 +9,12 @@ import type {
   SubjectAccessReviewSpec,
 } from '../../types/authorization-v1.ts';
 import type { FieldSelectorRequirement, ObjectMeta } from '../../types/meta-v1.ts';
-import { each } from '../../validation/field-checks.ts';
+import { each, requiredText } from '../../validation/field-checks.ts';
 
-function validateFieldRequirement({ key, operator, values }: FieldSelectorRequirement, at: string): FieldError[] {
-  const errors = key ? [] : [required(`${at}.key`, 'must be specified')];
-  const listed = operator === 'In' || operator === 'NotIn';
-  if (listed && !values?.length) {
-    errors.push(required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
-  }
-  if ((operator === 'Exists' || operator === 'DoesNotExist') && values?.length) {
-    errors.push(forbidden(`${at}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
-  }
-  return errors;
-}
+const validateFieldRequirement = (requirement: FieldSelectorRequirement, at: string): FieldError[] => [
+  ...requiredText(`${at}.key`, requirement.key, 'must be specified'),
+  ...validateValueCount(requirement, at),
+];
 
 function validateSelector<R>(
   selector: { rawSelector?: string; requirements?: R[] } | undefined,
