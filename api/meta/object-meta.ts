@@ -187,3 +187,10 @@ export function validateObjectMetaUpdate(
   errors.push(...validateMutableFields(of, path));
   return errors;
 }
+
+/** Validates the metadata in a template for claims, which may have only labels and annotations. */
+export const validateTemplateMeta = ({ annotations, labels, ...others }: ObjectMeta, path: string): FieldError[] => [
+  ...validateAnnotations(annotations, `${path}.annotations`),
+  ...validateLabels(labels, `${path}.labels`),
+  ...Object.keys(others).map((key) => forbidden(`${path}.${key}`, 'cannot be set')),
+];

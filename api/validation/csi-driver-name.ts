@@ -6,6 +6,7 @@ const driverNameBytesMax = 63;
 
 export function csiDriverName(path: string, name: string | undefined): FieldError[] {
   if (!name) return [required(path)];
-  const errors = byteLength(name) > driverNameBytesMax ? [tooLong(path, driverNameBytesMax)] : [];
-  return [...errors, ...named(path, name, isDns1123Subdomain(name.toLowerCase()))];
+  const lowerCase = name.toLowerCase();
+  const errors = byteLength(lowerCase) > driverNameBytesMax ? [tooLong(path, driverNameBytesMax)] : [];
+  return [...errors, ...named(path, name, isDns1123Subdomain(lowerCase))];
 }

@@ -127,3 +127,9 @@ export function localNonReservedPath(path: string, value: string): FieldError[] 
   const reserved = value.startsWith('..') && !value.startsWith('../');
   return [...localPath(path, value), ...(reserved ? [invalid(path, value, "must not start with '..'")] : [])];
 }
+
+/** Checks the `expirationSeconds` of a service account token. */
+export function tokenLifetime(path: string, seconds: number): FieldError[] {
+  if (seconds < 600) return [invalid(path, seconds, 'may not specify a duration less than 10 minutes')];
+  return seconds > 2 ** 32 ? [invalid(path, seconds, 'may not specify a duration larger than 2^32 seconds')] : [];
+}

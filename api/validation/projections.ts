@@ -4,13 +4,10 @@ import { validateLabelSelector } from '../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../types/core-v1.ts';
 import { localNonReservedPath, requiredText } from './field-checks.ts';
-import { isKubernetesSigner, validateSignerName } from './signer-name.ts';
+import { lifetimeSecondsMaxOf, lifetimeSecondsMin, validateSignerName } from './signer-name.ts';
 import { validateUserAnnotations } from './user-annotations.ts';
 
 const keyTypes = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519'];
-const expirationSecondsMin = 3600;
-const expirationSecondsMax = 91 * 86_400;
-const kubernetesExpirationSecondsMax = 86_400;
 
 /** The name is `example.com:signer:name` for a signer's bundle, and `name` for any other. */
 const bundleNameErrors = (name: string): string[] => nameIsDnsSubdomain(name.slice(name.lastIndexOf(':') + 1), false);
@@ -52,9 +49,9 @@ export function validatePodCertificate(certificate: PodCertificateProjection, pa
   if (!keyTypes.includes(keyType)) errors.push(notSupported(`${path}.keyType`, keyType, keyTypes));
   if (seconds !== undefined) {
     const at = `${path}.maxExpirationSeconds`;
-    const secondsMax = isKubernetesSigner(signerName) ? kubernetesExpirationSecondsMax : expirationSecondsMax;
-    if (seconds < expirationSecondsMin) {
-      const why = `if provided, maxExpirationSeconds must be >= ${expirationSecondsMin}`;
+    const secondsMax = lifetimeSecondsMaxOf(signerName);
+    if (seconds < lifetimeSecondsMin) {
+      const why = `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`;
       errors.push(invalid(at, seconds, why));
     }
     if (seconds > secondsMax)

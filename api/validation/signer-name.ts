@@ -46,5 +46,9 @@ export function validateSignerName(path: string, name: string | undefined): Fiel
   return errors;
 }
 
-/** True for signers under kubernetes.io. Their pod certificates are valid for at most a day. */
-export const isKubernetesSigner = (name = ''): boolean => /^([^/]+\.)?kubernetes\.io\//.test(name);
+/** The shortest lifetime that a pod may request for its certificate. */
+export const lifetimeSecondsMin = 3600;
+
+/** The longest lifetime of a pod certificate: a day for signers under kubernetes.io, and 91 days for others. */
+export const lifetimeSecondsMaxOf = (signerName = ''): number =>
+  (/^([^/]+\.)?kubernetes\.io\//.test(signerName) ? 1 : 91) * 86_400;

@@ -1,11 +1,11 @@
 /** Validates the volume sources of pods and PersistentVolumes. Each check gets the source and its path. */
-import { invalid, notSupported, required, tooLong, type FieldError } from '../meta/field-error.ts';
-import { isDns1123Subdomain, rangeMessage } from '../meta/names.ts';
+import { invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
+import { rangeMessage } from '../meta/names.ts';
 import type * as core from '../types/core-v1.ts';
+import { csiDriverName } from './csi-driver-name.ts';
 import {
   dnsLabel,
   dnsSubdomain,
-  named,
   noBacksteps,
   oneOfIfSet,
   requiredLabel,
@@ -230,16 +230,8 @@ export const validateStorageOs = (
   ...validateSecretRef(source, path, isPersistent),
 ];
 
-export function validateCsiDriverName(driver: string, path: string): FieldError[] {
-  if (driver === '') return [required(path)];
-  return [
-    ...(driver.length > 63 ? [tooLong(path, 63)] : []),
-    ...named(path, driver, isDns1123Subdomain(driver.toLowerCase())),
-  ];
-}
-
 export function validateCsi(source: core.CSIVolumeSource, path: string): FieldError[] {
-  const errors = validateCsiDriverName(source.driver ?? '', `${path}.driver`);
+  const errors = csiDriverName(`${path}.driver`, source.driver);
   const secret = source.nodePublishSecretRef;
   if (!secret) return errors;
   if (!secret.name) return [...errors, required(`${path}.nodePublishSecretRef.name`)];
@@ -255,7 +247,7 @@ const csiSecrets = [
 
 export function validatePersistentCsi(source: core.CSIPersistentVolumeSource, path: string): FieldError[] {
   const errors = [
-    ...validateCsiDriverName(source.driver ?? '', `${path}.driver`),
+    ...csiDriverName(`${path}.driver`, source.driver),
     ...requiredText(`${path}.volumeHandle`, source.volumeHandle),
   ];
   for (const key of csiSecrets) {

@@ -1,8 +1,7 @@
 /** Volumes of a pod. */
 import { duplicate, forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
-import { validateLabels } from '../meta/labels.ts';
 import { isDns1123Subdomain } from '../meta/names.ts';
-import { validateAnnotations } from '../meta/object-meta.ts';
+import { validateTemplateMeta } from '../meta/object-meta.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, ProjectedVolumeSource, Volume } from '../types/core-v1.ts';
 import { validateFieldRef, validateResourceFieldRef, volumeFields } from './env.ts';
@@ -14,6 +13,7 @@ import {
   pullPolicy,
   requiredLabel,
   requiredText,
+  tokenLifetime,
 } from './field-checks.ts';
 import { validateClaimSpec } from './claim-spec.ts';
 import { validateTrustBundle, validatePodCertificate } from './projections.ts';
@@ -68,12 +68,7 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
     const token = projection.serviceAccountToken;
     if (token) {
       found++;
-      const seconds = token.expirationSeconds ?? 0;
-      const secondsAt = `${at}.serviceAccountToken.expirationSeconds`;
-      if (seconds < 600) errors.push(invalid(secondsAt, seconds, 'may not specify a duration less than 10 minutes'));
-      if (seconds > 2 ** 32) {
-        errors.push(invalid(secondsAt, seconds, 'may not specify a duration larger than 2^32 seconds'));
-      }
+      errors.push(...tokenLifetime(`${at}.serviceAccountToken.expirationSeconds`, token.expirationSeconds ?? 0));
       if (!token.path) errors.push(required(`${path}.path`));
       else errors.push(...localNonReservedPath(`${path}.path`, token.path));
     }
@@ -98,15 +93,11 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
   return errors;
 }
 
-/** Of the template's metadata, only labels and annotations are copied to the claim. */
 function validateClaimTemplate(volume: Volume, path: string): FieldError[] {
   const template = volume.ephemeral?.volumeClaimTemplate;
   if (template === undefined) return [required(path)];
-  const { annotations, labels, ...others } = template.metadata ?? {};
   return [
-    ...validateAnnotations(annotations, `${path}.metadata.annotations`),
-    ...validateLabels(labels, `${path}.metadata.labels`),
-    ...Object.keys(others).map((key) => forbidden(`${path}.metadata.${key}`, 'cannot be set')),
+    ...validateTemplateMeta(template.metadata ?? {}, `${path}.metadata`),
     ...validateClaimSpec(template.spec ?? {}, `${path}.spec`),
   ];
 }

@@ -73,12 +73,6 @@ async function readChain(chain: string): Promise<X509Certificate[] | string> {
   return certificates.length === 0 ? 'issued certificate chain must contain at least one certificate' : certificates;
 }
 
-const sameBytes = (a: ArrayBuffer, b: ArrayBuffer): boolean => {
-  const left = new Uint8Array(a);
-  const right = new Uint8Array(b);
-  return left.length === right.length && left.every((byte, i) => byte === right[i]);
-};
-
 const msOf = (time: string): number => (parseTime(time)?.seconds ?? 0) * 1000;
 
 function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certificate, nowMs: number): FieldError[] {
@@ -166,7 +160,7 @@ export async function issuedErrors(
   const wanted = await wantedKey(stored.spec);
   if (wanted === undefined) return [invalid(requestPath, omitValue, 'must be a valid PKCS#10 CSR')];
   const [leaf] = certificates as [X509Certificate, ...X509Certificate[]];
-  if (!sameBytes(leaf.publicKey.rawData, wanted)) {
+  if (!Buffer.from(leaf.publicKey.rawData).equals(Buffer.from(wanted))) {
     return [invalid(chainPath, chain, 'leaf certificate was not issued to the requested public key')];
   }
   return timeErrors(request, leaf, nowMs);

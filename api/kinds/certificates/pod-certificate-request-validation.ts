@@ -5,14 +5,11 @@ import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec as Spec } from '../../types/certificates-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { dnsSubdomain, each } from '../../validation/field-checks.ts';
-import { isKubernetesSigner, validateSignerName } from '../../validation/signer-name.ts';
+import { lifetimeSecondsMaxOf, lifetimeSecondsMin, validateSignerName } from '../../validation/signer-name.ts';
 import { validateUserAnnotations } from '../../validation/user-annotations.ts';
 
 const noKey = 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set';
 const uidBytesMax = 128;
-const secondsMin = 3600;
-const secondsMax = 91 * 86_400;
-const kubernetesSecondsMax = 86_400;
 
 /** The public key is either in `stubPKCS10Request` or, in v1beta1 only, in `pkixPublicKey` with `proofOfPossession`. */
 export const hasStub = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
@@ -37,9 +34,9 @@ function validateUid(path: string, uid = ''): FieldError[] {
 function validateLifetime({ signerName, maxExpirationSeconds: seconds }: Spec): FieldError[] {
   const path = 'spec.maxExpirationSeconds';
   if (seconds === undefined) return [required(path, 'must be set')];
-  const maxSeconds = isKubernetesSigner(signerName) ? kubernetesSecondsMax : secondsMax;
-  if (seconds >= secondsMin && seconds <= maxSeconds) return [];
-  return [invalid(path, seconds, `must be in the range [${secondsMin}, ${maxSeconds}]`)];
+  const maxSeconds = lifetimeSecondsMaxOf(signerName);
+  if (seconds >= lifetimeSecondsMin && seconds <= maxSeconds) return [];
+  return [invalid(path, seconds, `must be in the range [${lifetimeSecondsMin}, ${maxSeconds}]`)];
 }
 
 export function validateRequest({ metadata, spec }: PodCertificateRequest): FieldError[] {

@@ -1,19 +1,14 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { forbidden, type FieldError } from '../../meta/field-error.ts';
-import { validateLabels } from '../../meta/labels.ts';
+import { type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateAnnotations, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta, validateTemplateMeta } from '../../meta/object-meta.ts';
 import type { ResourceClaimTemplate } from '../../types/resource-v1.ts';
 import { kind } from '../kind.ts';
 import { validateDeviceClaim } from './device-claim-validation.ts';
 
 const validateTemplate = ({ metadata, spec }: ResourceClaimTemplate): FieldError[] => [
   ...validateObjectMeta(metadata, true, nameIsDnsSubdomain),
-  ...validateLabels(spec?.metadata?.labels, 'spec.metadata.labels'),
-  ...validateAnnotations(spec?.metadata?.annotations, 'spec.metadata.annotations'),
-  ...Object.keys(spec?.metadata ?? {})
-    .filter((key) => key !== 'labels' && key !== 'annotations')
-    .map((key) => forbidden(`spec.metadata.${key}`, 'cannot be set')),
+  ...validateTemplateMeta(spec?.metadata ?? {}, 'spec.metadata'),
   ...validateDeviceClaim(spec?.spec?.devices, 'spec.spec.devices'),
 ];
 

@@ -5,25 +5,18 @@ import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { CSIDriver, TokenRequest } from '../../types/storage-v1.ts';
-import { each, oneOfIfSet } from '../../validation/field-checks.ts';
+import { each, oneOfIfSet, tokenLifetime } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
 
 const fsGroupPolicies = ['File', 'None', 'ReadWriteOnceWithFSType'];
 const lifecycleModes = ['Persistent', 'Ephemeral'];
-const tokenSecondsMin = 600;
-const tokenSecondsMax = 2 ** 32;
 
 function validateTokenRequests(requests: TokenRequest[] | undefined, path: string): FieldError[] {
   const audiences = new Set<string>();
   return each(requests, path, ({ audience, expirationSeconds: seconds }, at) => {
     if (audiences.has(audience)) return [duplicate(`${at}.audience`, audience)];
     audiences.add(audience);
-    if (seconds === undefined) return [];
-    if (seconds < tokenSecondsMin) {
-      return [invalid(`${at}.expirationSeconds`, seconds, 'may not specify a duration less than 10 minutes')];
-    }
-    if (seconds <= tokenSecondsMax) return [];
-    return [invalid(`${at}.expirationSeconds`, seconds, 'may not specify a duration larger than 2^32 seconds')];
+    return seconds === undefined ? [] : tokenLifetime(`${at}.expirationSeconds`, seconds);
   });
 }
 
