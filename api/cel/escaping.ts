@@ -3,6 +3,8 @@ import { reservedWords } from './syntax/reserved-words.ts';
 
 const literals: ReadonlySet<string> = new Set(['true', 'false', 'null', 'in']);
 
+export const isReserved = (name: string): boolean => literals.has(name) || reservedWords.has(name);
+
 const escapes: Readonly<Record<string, string>> = {
   __: '__underscores__',
   '.': '__dot__',
@@ -13,6 +15,6 @@ const escapes: Readonly<Record<string, string>> = {
 /** Returns undefined if the name cannot be escaped. CEL expressions cannot access such a property. */
 export const escapeProperty = (name: string): string | undefined => {
   if (!/^[a-zA-Z_./-][a-zA-Z0-9_./-]*$/.test(name)) return undefined;
-  if (literals.has(name) || reservedWords.has(name)) return `__${name}__`;
+  if (isReserved(name)) return `__${name}__`;
   return name.replaceAll(/__|[-./]/g, (found) => escapes[found]!);
 };

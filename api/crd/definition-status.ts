@@ -1,6 +1,7 @@
 /** Computes a CRD's status: its accepted names, and whether it is served. It has no side effects. */
 import { conditionOf, setCondition } from '../meta/conditions.ts';
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
+import { aggregateMessages } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type {
   CustomResourceDefinition,
@@ -68,11 +69,7 @@ function settleNames(definition: CustomResourceDefinition, others: readonly Cust
   const own = accepted.shortNames ?? [];
   const clashes = (wanted.shortNames ?? []).filter((name) => !own.includes(name) && resources.has(name));
   if (clashes.length > 0) {
-    const texts = clashes.map(message);
-    conflict = {
-      reason: 'ShortNamesConflict',
-      message: texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`,
-    };
+    conflict = { reason: 'ShortNamesConflict', message: aggregateMessages(clashes.map(message)) };
   } else if (wanted.shortNames === undefined) delete accepted.shortNames;
   else accepted.shortNames = wanted.shortNames;
   settle('kind', 'KindConflict', kinds);

@@ -1,4 +1,4 @@
-import { additionalOf, propertyOf, type SchemaProps } from './schema-props.ts';
+import { additionalOf, childPath, propertyOf, type SchemaProps } from './schema-props.ts';
 
 export interface FoundField {
   /** the normalized path: `spec.a[b c]` */
@@ -41,7 +41,7 @@ export function findField(path: string, schema: SchemaProps, allowBrackets = tru
 function step({ path, schema }: FoundField, name: string): FoundField | undefined {
   if (schema?.properties !== undefined) {
     const property = propertyOf(schema, name);
-    return property && { path: path === '' ? name : `${path}.${name}`, schema: property };
+    return property && { path: childPath(path, name), schema: property };
   }
   return schema?.additionalProperties === undefined
     ? undefined

@@ -1,5 +1,6 @@
 /** The OpenAPI string formats that we check in custom resources. Other formats are ignored. */
-import { parseIp } from '../meta/ip.ts';
+import { parseCidr, parseIp } from '../meta/ip.ts';
+import { isDns1123Label, isDns1123Subdomain } from '../meta/names.ts';
 import { isRequestUri } from '../meta/request-uri.ts';
 import { isDate } from '../meta/time.ts';
 
@@ -29,12 +30,6 @@ function isDateTime(text: string): boolean {
 const isDuration = (text: string): boolean =>
   /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$/.test(text) ||
   /\d\s*(?:n(?:s|anos?)|\u00b5s|us|micros?|ms|millis?|s(?:ec)?|m(?:in)?|h(?:r|our)?|d(?:ay)?|w(?:k|eek)?)/i.test(text);
-
-function isCidr(text: string): boolean {
-  const [address = '', bits = '', ...rest] = text.split('/');
-  const ip = parseIp(address);
-  return ip !== undefined && rest.length === 0 && /^\d{1,3}$/.test(bits) && Number(bits) <= ip.length * 8;
-}
 
 function isIsbn10(text: string): boolean {
   const digits = text.replaceAll(/[\s-]+/g, '');
@@ -67,7 +62,6 @@ function isCreditCard(text: string): boolean {
 }
 
 const byte = '\\s*(?:0|[1-9]\\d?|1\\d\\d?|2[0-4]\\d|25[0-5])\\s*';
-const label = '[a-z0-9](?:[-a-z0-9]*[a-z0-9])?';
 
 /** Keyed by format name without hyphens, because `date-time` and `datetime` are the same format. */
 const checks: Readonly<Record<string, (text: string) => boolean>> = {
@@ -77,7 +71,7 @@ const checks: Readonly<Record<string, (text: string) => boolean>> = {
   hostname: isHostname,
   ipv4: (text) => parseIp(text) !== undefined && text.includes('.'),
   ipv6: (text) => parseIp(text) !== undefined && text.includes(':'),
-  cidr: isCidr,
+  cidr: (text) => parseCidr(text) !== undefined,
   mac: whole(
     /^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}[0-9a-f]{2}(?:(?:\1[0-9a-f]{2}){2}|(?:\1[0-9a-f]{2}){14})?|[0-9a-f]{4}(?:\.[0-9a-f]{4}){2}(?:\.[0-9a-f]{4})?)$/i,
   ),
@@ -97,8 +91,8 @@ const checks: Readonly<Record<string, (text: string) => boolean>> = {
   date: isDate,
   duration: isDuration,
   datetime: isDateTime,
-  k8sshortname: (text) => text.length <= 63 && new RegExp(`^${label}$`).test(text),
-  k8slongname: (text) => text.length <= 253 && new RegExp(`^${label}(?:\\.${label})*$`).test(text),
+  k8sshortname: (text) => isDns1123Label(text).length === 0,
+  k8slongname: (text) => isDns1123Subdomain(text).length === 0,
 };
 
 const numberFormats: Readonly<Record<string, readonly string[]>> = {

@@ -2,7 +2,15 @@
 import { isObject } from '../../base/json-object.ts';
 import { canonicalJson } from '../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../meta/field-error.ts';
-import { additionalOf, itemsOf, listMapKeys, listType, propertyOf, type SchemaProps } from './schema-props.ts';
+import {
+  additionalOf,
+  childPath,
+  itemsOf,
+  listMapKeys,
+  listType,
+  propertyOf,
+  type SchemaProps,
+} from './schema-props.ts';
 
 export function validateListTypes(value: unknown, schema: SchemaProps | undefined, path = ''): FieldError[] {
   if (schema === undefined) return [];
@@ -13,8 +21,7 @@ export function validateListTypes(value: unknown, schema: SchemaProps | undefine
   for (const key of Object.keys(value)) {
     if (additional !== undefined) errors.push(...validateListTypes(value[key], additional, `${path}[${key}]`));
     const property = propertyOf(schema, key);
-    const at = path === '' ? key : `${path}.${key}`;
-    if (property !== undefined) errors.push(...validateListTypes(value[key], property, at));
+    if (property !== undefined) errors.push(...validateListTypes(value[key], property, childPath(path, key)));
   }
   return errors;
 }

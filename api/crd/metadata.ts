@@ -8,7 +8,7 @@ import { TimeError } from '../meta/time.ts';
 import { structOf } from '../schema/schema.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { kindName } from '../validation/field-checks.ts';
-import { embedded, fieldSchemaOf, itemsOf, type SchemaProps } from './schema-props.ts';
+import { childPath, embedded, fieldSchemaOf, itemsOf, type SchemaProps } from './schema-props.ts';
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
@@ -27,8 +27,6 @@ export function decodeMetadata(value: unknown, path = 'metadata'): DecodedMetada
   return { metadata, unknown };
 }
 
-const join = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
-
 /**
  * Normalizes the metadata of embedded objects in place, and adds the paths of dropped fields to `unknown`.
  * Throws DecodeError for invalid metadata. It skips the top-level object's metadata, which the caller handles.
@@ -42,16 +40,16 @@ export function coerceEmbedded(value: unknown, schema: SchemaProps | undefined, 
   if (!isObject(value)) return;
   if (schema[embedded]) coerceHead(value, unknown, path);
   for (const key of Object.keys(value))
-    coerceEmbedded(value[key], fieldSchemaOf(schema, key), unknown, join(path, key));
+    coerceEmbedded(value[key], fieldSchemaOf(schema, key), unknown, childPath(path, key));
 }
 
 function coerceHead(object: Record<string, unknown>, unknown: string[], path: string): void {
   for (const key of ['apiVersion', 'kind']) {
     if (!Object.hasOwn(object, key) || typeof object[key] === 'string') continue;
-    throw new DecodeError(errorText(invalid(join(path, key), object[key], 'must be a string')));
+    throw new DecodeError(errorText(invalid(childPath(path, key), object[key], 'must be a string')));
   }
   if (!Object.hasOwn(object, 'metadata')) return;
-  const at = join(path, 'metadata');
+  const at = childPath(path, 'metadata');
   try {
     const decoded = decodeMetadata(object['metadata'], at);
     unknown.push(...decoded.unknown);
@@ -98,16 +96,18 @@ export function validateEmbedded(value: unknown, schema: SchemaProps | undefined
   if (!isObject(value)) return [];
   const errors = schema[embedded] ? validateHead(value, path) : [];
   for (const key of Object.keys(value)) {
-    errors.push(...validateEmbedded(value[key], fieldSchemaOf(schema, key), join(path, key)));
+    errors.push(...validateEmbedded(value[key], fieldSchemaOf(schema, key), childPath(path, key)));
   }
   return errors;
 }
 
 function validateHead(object: Record<string, unknown>, path: string): FieldError[] {
   return [
-    ...validateApiVersion(object['apiVersion'], join(path, 'apiVersion')),
-    ...validateKind(object['kind'], join(path, 'kind')),
-    ...(Object.hasOwn(object, 'metadata') ? validateEmbeddedMetadata(object['metadata'], join(path, 'metadata')) : []),
+    ...validateApiVersion(object['apiVersion'], childPath(path, 'apiVersion')),
+    ...validateKind(object['kind'], childPath(path, 'kind')),
+    ...(Object.hasOwn(object, 'metadata')
+      ? validateEmbeddedMetadata(object['metadata'], childPath(path, 'metadata'))
+      : []),
   ];
 }
 

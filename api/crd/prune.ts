@@ -2,15 +2,15 @@
 import { isObject } from '../../base/json-object.ts';
 import {
   additionalOf,
+  childPath,
   embedded,
   fieldSchemaOf,
   itemsOf,
+  metaFields,
   preserve,
   propertyOf,
   type SchemaProps,
 } from './schema-props.ts';
-
-const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
 /** Prunes `object` in place, and returns the sorted paths of dropped fields. Never drops the root's metadata. */
 export function prune(object: Record<string, unknown>, schema: SchemaProps | undefined, isRoot = true): string[] {
@@ -19,8 +19,6 @@ export function prune(object: Record<string, unknown>, schema: SchemaProps | und
   pruneValue(object, root, '', unknown);
   return unknown.sort();
 }
-
-const join = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
 
 function pruneValue(value: unknown, schema: SchemaProps | undefined, path: string, unknown: string[]): void {
   if (schema?.[preserve]) pruneKept(value, schema, path, unknown);
@@ -37,7 +35,7 @@ function pruneFields(
 ): void {
   for (const key of Object.keys(object)) {
     if (schema?.[embedded] && metaFields.has(key)) continue;
-    const at = join(path, key);
+    const at = childPath(path, key);
     const property = propertyOf(schema, key);
     if (property !== undefined) pruneValue(object[key], property, at, unknown);
     else if (schema?.additionalProperties !== undefined) pruneValue(object[key], additionalOf(schema), at, unknown);
@@ -57,9 +55,9 @@ function pruneKept(value: unknown, schema: SchemaProps | undefined, path: string
     for (const key of Object.keys(value)) {
       if (schema[embedded] && metaFields.has(key)) continue;
       const property = propertyOf(schema, key);
-      if (property !== undefined) pruneValue(value[key], property, join(path, key), unknown);
+      if (property !== undefined) pruneValue(value[key], property, childPath(path, key), unknown);
       else if (schema.additionalProperties !== undefined) {
-        pruneValue(value[key], additionalOf(schema), join(path, key), unknown);
+        pruneValue(value[key], additionalOf(schema), childPath(path, key), unknown);
       }
     }
   }

@@ -8,7 +8,7 @@ import { isObject } from '../../base/json-object.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import { isUnchanged, oldItems, type OldValue } from './correlation.ts';
-import { additionalOf, embedded, itemsOf, validations, type SchemaProps } from './schema-props.ts';
+import { additionalOf, childPath, embedded, itemsOf, type SchemaProps, validations } from './schema-props.ts';
 
 /** the total cost limit for all rules on one object; about one second of evaluation */
 const objectCostMax = 10_000_000;
@@ -105,8 +105,7 @@ class RuleRun {
       const isNamed = node.schema.properties !== undefined && Object.hasOwn(node.schema.properties, key);
       const child = property ?? (isNamed ? undefined : node.additional);
       if (child === undefined) continue;
-      const named = place.path === '' ? key : `${place.path}.${key}`;
-      const path = property === undefined ? `${place.path}[${key}]` : named;
+      const path = property === undefined ? `${place.path}[${key}]` : childPath(place.path, key);
       const old = before !== undefined && Object.hasOwn(before, key) ? { value: before[key] } : undefined;
       this.visit(child, object[key], below(place, child, path, object[key], old));
     }
@@ -136,7 +135,7 @@ class RuleRun {
     }
     if (outcome.value === true || (!usesOldSelf && place.isUnchanged())) return;
     const text = this.#messageOf(compiled, variables) ?? defaultMessage(compiled);
-    const at = compiled.fieldPath === '' ? own : joined(place.path, compiled.fieldPath);
+    const at = compiled.fieldPath === '' ? own : childPath(place.path, compiled.fieldPath);
     this.errors.push(errorFor(rule.reason, at, type === 'object' || type === 'array' ? omitValue : value, text));
   }
 
@@ -162,8 +161,6 @@ class RuleRun {
     return text === '' || text.length > messageBytesMax || /[\n\r]/.test(text) ? undefined : text;
   }
 }
-
-const joined = (path: string, fieldPath: string): string => (path === '' ? fieldPath : `${path}.${fieldPath}`);
 
 function below(parent: Place, { schema }: Node, path: string, value: unknown, old: OldValue | undefined): Place {
   // cache the comparison, because every item of a list may need it

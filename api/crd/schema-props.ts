@@ -1,3 +1,4 @@
+import { oneOf } from '../validation/field-checks.ts';
 /** A JSONSchemaProps of a CustomResourceDefinition in its JSON form. */
 export interface SchemaProps {
   type?: string;
@@ -109,3 +110,9 @@ export function schemasWithin(schema: SchemaProps): SchemaProps[] {
   collect(schema, found);
   return found;
 }
+
+/** The fields that every resource has, whatever its schema says. */
+export const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
+
+/** Appends a field name to a dotted path. The root's path is ''. */
+export const childPath = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);

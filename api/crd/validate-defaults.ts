@@ -5,7 +5,7 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { aggregateText, invalid, type FieldError } from '../meta/field-error.ts';
 import { coerceEmbedded, validateEmbedded } from './metadata.ts';
 import { prune } from './prune.ts';
-import { embedded, itemsOf, schemasWithin, type SchemaProps } from './schema-props.ts';
+import { embedded, itemsOf, metaFields, type SchemaProps, schemasWithin } from './schema-props.ts';
 import { validateValue } from './value-validation.ts';
 
 const head = { apiVersion: 'validation/v1', kind: 'Validation' };
@@ -40,7 +40,7 @@ function visit(
   const items = itemsOf(schema);
   if (items !== undefined) errors.push(...visit(items, `${path}.items`, owner, isMeta, (value) => around([value])));
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    const below = isMeta || (isResource && ['metadata', 'apiVersion', 'kind'].includes(name));
+    const below = isMeta || (isResource && metaFields.has(name));
     const inField: Surround = (value) => around({ [name]: value });
     errors.push(...visit(property, `${path}.properties[${name}]`, owner, below, inField));
   }

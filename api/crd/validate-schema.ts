@@ -9,10 +9,11 @@ import {
   listMapKeys,
   listType,
   mapType,
+  metaFields,
   preserve,
-  validations,
   type SchemaProps,
   type ValidationRule,
+  validations,
 } from './schema-props.ts';
 
 /** Checks the CEL rules of a schema. It runs only if the schema itself is valid. */
@@ -37,7 +38,6 @@ interface Found {
 }
 
 const types: readonly string[] = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
-const metaFields: ReadonlySet<string> = new Set(['metadata', 'kind', 'apiVersion']);
 
 export function validateSchema(schema: SchemaProps, path: string, checkRules: RuleCheck | undefined): FieldError[] {
   const root: SchemaPlace = {

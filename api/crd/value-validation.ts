@@ -7,11 +7,12 @@ import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote, goPlain } from '../meta/go-text.ts';
+import { oneOf } from '../validation/field-checks.ts';
 import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 import { matchesPattern } from './pattern.ts';
-import { additionalOf, intOrString, itemsOf, type SchemaProps } from './schema-props.ts';
+import { additionalOf, childPath, intOrString, itemsOf, type SchemaProps } from './schema-props.ts';
 
 export interface ValueValidation {
   /** a prefix for the paths of errors: `status`, `spec.versions[0].…default` */
@@ -227,8 +228,7 @@ function checkObject(object: Record<string, unknown>, schema: SchemaProps, place
   }
   for (const [key, property] of Object.entries(properties)) {
     if (!Object.hasOwn(object, key)) continue;
-    const path = place.path === '' ? key : `${place.path}.${key}`;
-    findings.merge(checkField(object[key], property, schema, path, key, place));
+    findings.merge(checkField(object[key], property, schema, childPath(place.path, key), key, place));
   }
   for (const key of schema.required ?? []) {
     if (!Object.hasOwn(object, key)) findings.add(required(fieldOf({ ...place, path: `${place.path}.${key}` })));

@@ -40,17 +40,17 @@ export function validateCanonicalIp(text: string, path: string): FieldError[] {
 
 export function validateCidr(text: string, path: string, unchanged: readonly string[] = []): FieldError[] {
   if (unchanged.includes(text)) return [];
-  const [address = '', length = '', ...rest] = text.split('/');
-  const ip = parseIp(address);
-  if (ip === undefined || rest.length > 0 || !/^[0-9]{1,3}$/.test(length) || Number(length) > ip.length * 8) {
+  const parsed = parseCidr(text);
+  if (parsed === undefined) {
     return [invalid(path, text, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')];
   }
+  const { ip, bits } = parsed;
+  const [address = '', length = ''] = text.split('/');
   if (leadingZero(address) || /^0[0-9]/.test(length)) {
     return [invalid(path, text, 'must not have leading 0s in IP or prefix length')];
   }
   if (isMapped(ip)) return [invalid(path, text, 'must not have an IPv4-mapped IPv6 address')];
-  const bits = Number(length);
-  const beyond = ip.some((byte, i) => (byte & (255 >> Math.min(8, Math.max(0, bits - i * 8)))) !== 0);
+  const beyond = masked(ip, bits).some((byte, i) => byte !== ip[i]);
   return beyond ? [invalid(path, text, 'must not have bits set beyond the prefix length')] : [];
 }
 

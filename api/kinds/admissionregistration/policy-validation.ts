@@ -1,4 +1,5 @@
 import { compileExpression, environmentOf } from '../../cel/admission-environment.ts';
+import { isReserved } from '../../cel/escaping.ts';
 import { dynType, type CelType } from '../../cel/types.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
@@ -21,12 +22,6 @@ import {
 import { each, joinedMessages, kindName, oneOfIfSet, requiredSubdomain } from '../../validation/field-checks.ts';
 
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/;
-const reserved: ReadonlySet<string> = new Set(
-  (
-    'true false null in as break const continue else for function if import let loop package namespace return ' +
-    'var void while'
-  ).split(' '),
-);
 
 export const blank = (text: string | undefined): boolean => (text ?? '').trim() === '';
 
@@ -61,7 +56,7 @@ export const validateVariables = (
   const errors = each(variables, path, ({ name, expression }, at) => {
     const own: FieldError[] = [];
     if (blank(name)) own.push(required(`${at}.name`, 'name is not specified'));
-    else if (!identifier.test(name) || reserved.has(name)) {
+    else if (!identifier.test(name) || isReserved(name)) {
       own.push(invalid(`${at}.name`, name, 'must be a valid CEL identifier'));
     }
     if (blank(expression)) return [...own, required(`${at}.expression`, 'expression is not specified')];

@@ -10,8 +10,6 @@ import {
 import type { CustomResourceDefinition, CustomResourceDefinitionSpec } from '../../types/apiextensions-v1.ts';
 import { kind } from '../kind.ts';
 
-const definitionOf = (object: CustomResourceDefinition): CustomResourceDefinition => object;
-
 const deletionPending = {
   type: 'Terminating',
   status: 'True',
@@ -21,9 +19,8 @@ const deletionPending = {
 
 /** Adds the storage version to `storedVersions`. Only a storage migration removes versions from that list. */
 function recordStorageVersion(object: CustomResourceDefinition): void {
-  const definition = definitionOf(object);
-  const storage = definition.spec.versions?.find((version) => version.storage)?.name;
-  const status = { ...definition.status };
+  const storage = object.spec.versions?.find((version) => version.storage)?.name;
+  const status = { ...object.status };
   if (storage !== undefined && !status.storedVersions?.includes(storage)) {
     status.storedVersions = [...(status.storedVersions ?? []), storage];
   }
@@ -57,7 +54,7 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
   validate: validateDefinition,
   validateUpdate: validateDefinitionUpdate,
   validateStatusUpdate: validateDefinitionStatusUpdate,
-  warnings: (object, old) => definitionWarnings(definitionOf(object), old && definitionOf(old)),
+  warnings: definitionWarnings,
   defaults: customResourceDefinitionDefaults,
   prepareForCreate(object) {
     object.status = {};
@@ -73,8 +70,7 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
     const finalizers = [...new Set(old.metadata?.finalizers).add(cleanupFinalizer)];
     const deletionTimestamp = object.metadata?.deletionTimestamp ?? '';
     object.metadata = { ...old.metadata, finalizers, deletionTimestamp };
-    const { status } = definitionOf(object);
-    object.status = withCondition(status, deletionPending, deletionTimestamp);
+    object.status = withCondition(object.status, deletionPending, deletionTimestamp);
   },
   columns: {
     cells(object) {
