@@ -31,3 +31,9 @@ export function containersOf(spec: PodSpec, path: string): readonly (readonly [c
     (spec[list] ?? []).map((container, i) => [container, `${path}.${list}[${i}]`] as const),
   );
 }
+
+/** Returns a pod's main containers, then its init containers. */
+export const mainAndInit = (spec: PodSpec | undefined): Container[] => [
+  ...(spec?.containers ?? []),
+  ...(spec?.initContainers ?? []),
+];

@@ -2,6 +2,7 @@
 import { setOwn } from '../meta/clone.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import type { PodSpec } from '../types/core-v1.ts';
+import { mainAndInit } from './containers.ts';
 import { aggregateResources, isPodLevelResource } from './pod-quantities.ts';
 
 const has = (list: Record<string, string> | undefined, name: string): boolean =>
@@ -12,7 +13,7 @@ const has = (list: Record<string, string> | undefined, name: string): boolean =>
  * larger. Skips resources that have no pod-level request, or that some container does not limit.
  */
 function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: Record<string, string>): void {
-  const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
+  const containers = mainAndInit(spec);
   const sums = aggregateResources(spec, 'limits');
   for (const [name, request] of Object.entries(requests)) {
     const sum = sums.get(name);

@@ -35,3 +35,6 @@ export function podQuantities(pod: Pod, which: ResourceField, options: PodQuanti
   // add the overhead only to existing limits, so that an unlimited resource stays unlimited
   return addLists(total, new Map([...overhead].filter(([name]) => (total.get(name)?.nano ?? 0n) !== 0n)));
 }
+
+export const hasPodLevelResources = (spec: PodSpec | undefined): boolean =>
+  Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).length > 0;

@@ -2,6 +2,7 @@ import { QuantityError, millisOf, parseQuantity, unitsOf } from '../meta/quantit
 import type { Pod } from '../types/core-v1.ts';
 import { heldPeakOf, isResizeInfeasible, peakOf, statusesByName } from './container-peak.ts';
 import type { Arithmetic, ResourceList } from './container-peak.ts';
+import { mainAndInit } from './containers.ts';
 
 /** Amounts by resource name: millicores for CPU, bytes for memory, whole units for other resources. */
 export type Amounts = Readonly<Record<string, number>>;
@@ -44,7 +45,7 @@ const mayDiffer = (a: ResourceList, b: ResourceList): boolean =>
 export function heldRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const { spec, status } = pod;
   const statuses = statusesByName(pod);
-  const isResized = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ name, resources }) => {
+  const isResized = mainAndInit(spec).some(({ name, resources }) => {
     const own = statuses.get(name);
     return (
       mayDiffer(own?.allocatedResources, resources?.requests) ||

@@ -1,4 +1,6 @@
 import type { Pod, ResourceRequirements } from '../types/core-v1.ts';
+import { mainAndInit } from './containers.ts';
+import { hasPodLevelResources } from './pod-quantities.ts';
 import { amountOf } from './pod-resources.ts';
 
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
@@ -25,11 +27,7 @@ const asksForNothing = ({ resources }: WithResources): boolean =>
 /** https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 export function qosClassOf(pod: Pod): QosClass {
   // pod-level resources replace those of the containers
-  const { requests, limits } = pod.spec?.resources ?? {};
-  const containers: WithResources[] =
-    pod.spec && Object.keys({ ...requests, ...limits }).length > 0
-      ? [pod.spec]
-      : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const containers: WithResources[] = pod.spec && hasPodLevelResources(pod.spec) ? [pod.spec] : mainAndInit(pod.spec);
   if (containers.every(asksForNothing)) return 'BestEffort';
   return containers.every(isGuaranteed) ? 'Guaranteed' : 'Burstable';
 }

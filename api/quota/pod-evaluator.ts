@@ -1,6 +1,7 @@
 import type { Quantity } from '../meta/quantity.ts';
+import { mainAndInit } from '../pods/containers.ts';
 import { isPodFinished } from '../pods/pod-phase.ts';
-import { podQuantities } from '../pods/pod-quantities.ts';
+import { hasPodLevelResources, podQuantities } from '../pods/pod-quantities.ts';
 import { qosClassOf } from '../pods/qos-class.ts';
 import type { Pod, PodAffinityTerm, ScopedResourceSelectorRequirement } from '../types/core-v1.ts';
 import { countName, matchesScope, one, type Evaluator } from './evaluator.ts';
@@ -98,14 +99,11 @@ const isInScope = (scope: ScopedResourceSelectorRequirement, pod: Pod): boolean 
   }
 };
 
-const hasPodLevel = ({ spec }: Pod): boolean =>
-  [spec?.resources?.requests, spec?.resources?.limits].some((list) => Object.keys(list ?? {}).length > 0);
-
 /** Names the containers that omit a request or limit that the quota needs: `must specify limits.cpu for: a,b`. */
 function problem(names: readonly string[], pod: Pod): string {
-  if (hasPodLevel(pod)) return '';
+  if (hasPodLevelResources(pod.spec)) return '';
   const missing = new Map<string, Set<string>>();
-  for (const container of [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]) {
+  for (const container of mainAndInit(pod.spec)) {
     const { requests, limits } = container.resources ?? {};
     const specified = computeUsage(quantityList(requests), quantityList(limits));
     for (const name of names) {

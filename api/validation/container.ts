@@ -1,6 +1,7 @@
 /** Validates regular, init and ephemeral containers. */
 import { duplicate, forbidden, invalid, notFound, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
+import { mainAndInit } from '../pods/containers.ts';
 import type { Container, EphemeralContainer, PodSpec, Volume, VolumeDevice, VolumeMount } from '../types/core-v1.ts';
 import { validateEnv, validateEnvFrom } from './env.ts';
 import {
@@ -230,7 +231,7 @@ const notEphemeral = [
 
 export function validateEphemeralContainers(context: PodContext, path: string): FieldError[] {
   const { spec } = context;
-  const others = new Set([...(spec.containers ?? []), ...(spec.initContainers ?? [])].map((c) => c.name));
+  const others = new Set(mainAndInit(spec).map((c) => c.name));
   const names = new Set<string>();
   return each(spec.ephemeralContainers, path, (container: EphemeralContainer, at) => {
     const errors = validateCommon(container, context, at);

@@ -68,20 +68,15 @@ function validateDns(spec: PodSpec, path: string): FieldError[] {
 }
 
 function validateHost(spec: PodSpec, path: string, isPod: boolean): FieldError[] {
-  const errors: FieldError[] = [];
-  if (spec.hostNetwork) {
-    const why = 'must match `containerPort` when `hostNetwork` is true';
-    errors.push(
-      ...each(spec.containers, `${path}.containers`, (container, at) =>
-        each(container.ports, `${at}.ports`, (port, portAt) => {
-          const host = port.hostPort ?? 0;
-          const wrong = (isPod || host !== 0) && host !== port.containerPort;
-          return wrong ? [invalid(`${portAt}.hostPort`, host, why)] : [];
-        }),
-      ),
-    );
-  }
-  return errors;
+  if (!spec.hostNetwork) return [];
+  const why = 'must match `containerPort` when `hostNetwork` is true';
+  return each(spec.containers, `${path}.containers`, (container, at) =>
+    each(container.ports, `${at}.ports`, (port, portAt) => {
+      const host = port.hostPort ?? 0;
+      const wrong = (isPod || host !== 0) && host !== port.containerPort;
+      return wrong ? [invalid(`${portAt}.hostPort`, host, why)] : [];
+    }),
+  );
 }
 
 /** A pod with its own user namespace cannot use the host's network, PID or IPC namespace, or block devices. */
@@ -127,11 +122,9 @@ function validateSchedulingGroup({ schedulingGroup }: PodSpec, path: string): Fi
 
 function validateNames(spec: PodSpec, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const check = (key: 'serviceAccountName' | 'nodeName', value: string | undefined): void => {
-    if (value) errors.push(...dnsSubdomain(`${path}.${key}`, value));
-  };
-  check('serviceAccountName', spec.serviceAccountName);
-  check('nodeName', spec.nodeName);
+  for (const key of ['serviceAccountName', 'nodeName'] as const) {
+    if (spec[key]) errors.push(...dnsSubdomain(`${path}.${key}`, spec[key]));
+  }
   const deadline = spec.activeDeadlineSeconds;
   if (deadline !== undefined) {
     errors.push(...isInRange(deadline, 1, int32Max).map((m) => invalid(`${path}.activeDeadlineSeconds`, deadline, m)));

@@ -1,6 +1,7 @@
 /** Validates resource requests and limits. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { compareQuantities, isWhole, parseQuantity, QuantityError, unitsOf } from '../meta/quantity.ts';
+import { isPodLevelResource } from '../pods/pod-quantities.ts';
 import type { ResourceRequirements } from '../types/core-v1.ts';
 import { isCounted, isHugePages, mayOvercommit, validateContainerResourceName } from './resource-names.ts';
 
@@ -35,8 +36,7 @@ export function validateResources(
   const requests = resources?.requests ?? {};
   const checkName = (name: string, at: string): FieldError[] => {
     if (!podLevel) return validateContainerResourceName(name, at);
-    const fine = name === 'cpu' || name === 'memory' || isHugePages(name);
-    return fine ? [] : [notSupported(at, name, podLevelResources)];
+    return isPodLevelResource(name) ? [] : [notSupported(at, name, podLevelResources)];
   };
   const errors: FieldError[] = [];
   for (const [name, limit] of Object.entries(limits)) {

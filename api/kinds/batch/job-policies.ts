@@ -11,6 +11,7 @@ import {
 } from '../../meta/field-error.ts';
 import { byteLength } from '../../meta/names.ts';
 import { validateNonnegative } from '../../meta/object-meta.ts';
+import { mainAndInit } from '../../pods/containers.ts';
 import type {
   JobSpec,
   PodFailurePolicyOnExitCodesRequirement,
@@ -99,7 +100,7 @@ function validateFailureRule(
 export function validatePodFailurePolicy(spec: JobSpec, path: string): FieldError[] {
   const rules = spec.podFailurePolicy?.rules ?? [];
   const pod = spec.template?.spec;
-  const containers = new Set([...(pod?.containers ?? []), ...(pod?.initContainers ?? [])].map(({ name }) => name));
+  const containers = new Set(mainAndInit(pod).map(({ name }) => name));
   return [
     ...(rules.length > rulesMax ? [tooMany(`${path}.rules`, rules.length, rulesMax)] : []),
     ...each(rules, `${path}.rules`, (rule, at) => validateFailureRule(rule, spec, at, containers)),

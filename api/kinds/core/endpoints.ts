@@ -48,9 +48,8 @@ const validateEndpoints = (endpoints: Endpoints): FieldError[] => [
 ];
 
 /** Unchanged subsets are not validated again, so an update may keep invalid ones. */
-const validateEndpointsUpdate = (endpoints: Endpoints, old: Endpoints): FieldError[] => [
-  ...(semanticEqual(endpoints.subsets, old.subsets) ? [] : each(endpoints.subsets, 'subsets', validateSubset)),
-];
+const validateEndpointsUpdate = (endpoints: Endpoints, old: Endpoints): FieldError[] =>
+  semanticEqual(endpoints.subsets, old.subsets) ? [] : each(endpoints.subsets, 'subsets', validateSubset);
 
 function endpointsDefaults(endpoints: Endpoints): void {
   for (const subset of endpoints.subsets ?? []) {

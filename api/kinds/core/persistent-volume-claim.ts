@@ -125,8 +125,6 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim): FieldError[] {
   return errors;
 }
 
-const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
-
 /**
  * Drops unsupported data sources that the old spec did not have: a `dataSourceRef` with a namespace (an alpha feature),
  * and, if there is no `dataSourceRef`, a `dataSource` that is neither a claim nor a snapshot. Then, if only one of the
@@ -165,10 +163,10 @@ export const persistentVolumeClaim = kind<PersistentVolumeClaim>({
   defaults: claimDefaults,
   prepareForCreate(object) {
     object.status = { phase: 'Pending' };
-    normalizeDataSources(specOf(object));
+    normalizeDataSources(object.spec);
   },
   prepareForUpdate(object, old) {
-    normalizeDataSources(specOf(object), specOf(old));
+    normalizeDataSources(object.spec, old.spec);
   },
   columns: {
     cells: (object, nowMs) => {

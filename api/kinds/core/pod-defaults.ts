@@ -1,4 +1,5 @@
 import { setOwn } from '../../meta/clone.ts';
+import { mainAndInit } from '../../pods/containers.ts';
 import { imageTag } from '../../pods/image-tag.ts';
 import type {
   Container,
@@ -19,12 +20,12 @@ import type {
 export function podDefaults(pod: Pod): void {
   const spec = pod.spec;
   if (spec === undefined) return;
-  for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) requestsFromLimits(container);
+  for (const container of mainAndInit(spec)) requestsFromLimits(container);
   spec.enableServiceLinks ??= true;
   // objects stored by older versions may have a negative grace period
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   if (spec.hostNetwork) {
-    for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {
+    for (const container of mainAndInit(spec)) {
       for (const port of container.ports ?? []) port.hostPort ||= port.containerPort;
     }
   }

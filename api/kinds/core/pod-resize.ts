@@ -1,6 +1,7 @@
 import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, newErrors, type FieldError } from '../../meta/field-error.ts';
+import { hasPodLevelResources } from '../../pods/pod-quantities.ts';
 import { qosClassOf } from '../../pods/qos-class.ts';
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.ts';
 import { mirrorAnnotation } from '../../validation/pod-annotations.ts';
@@ -80,9 +81,6 @@ function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   return errors;
 }
 
-const hasResources = ({ spec }: Pod): boolean =>
-  Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).length > 0;
-
 export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
   const spec = pod.spec;
   const old = oldPod.spec;
@@ -96,7 +94,7 @@ export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
     const shown = pod.status?.qosClass ?? '';
     errors.push(invalid('spec', shown, 'Pod QOS Class may not change as a result of resizing'));
   }
-  if (hasResources(pod) || hasResources(oldPod)) {
+  if (hasPodLevelResources(spec) || hasPodLevelResources(old)) {
     const keys = ['requests', 'limits'] as const;
     for (const key of keys.filter((one) => lacks(spec.resources?.[one], old.resources?.[one]))) {
       errors.push(forbidden(`spec.resources.${key}`, `pod-level resource ${key} cannot be removed`));

@@ -79,8 +79,8 @@ function dropUnused(service: Service, old: Service): void {
     }
   }
   if (
-    isExternallyAccessible(old.spec ?? {}) &&
-    !isExternallyAccessible(service.spec ?? {}) &&
+    isExternallyAccessible(before) &&
+    !isExternallyAccessible(spec) &&
     spec.externalTrafficPolicy === before.externalTrafficPolicy
   ) {
     delete spec.externalTrafficPolicy;
@@ -127,11 +127,7 @@ function serviceDefaults(service: Service): void {
     port.protocol ||= 'TCP';
     port.targetPort ||= port.port;
   }
-  const external =
-    spec.type === 'LoadBalancer' ||
-    spec.type === 'NodePort' ||
-    (spec.type === 'ClusterIP' && (spec.externalIPs?.length ?? 0) > 0);
-  if (external) spec.externalTrafficPolicy ||= 'Cluster';
+  if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= 'Cluster';
   const hasAddress = spec.type === 'ClusterIP' || spec.type === 'NodePort' || spec.type === 'LoadBalancer';
   if (hasAddress) spec.internalTrafficPolicy ??= 'Cluster';
   if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
