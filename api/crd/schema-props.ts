@@ -1,4 +1,3 @@
-import { oneOf } from '../validation/field-checks.ts';
 /** A JSONSchemaProps of a CustomResourceDefinition in its JSON form. */
 export interface SchemaProps {
   type?: string;

@@ -1,6 +1,6 @@
 /** Validates a CRD schema's types, x-kubernetes-* fields and CEL rules. See also validate-structural.ts. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { oneOf, oneOfIfSet } from '../validation/field-checks.ts';
+import { oneOfIfSet } from '../validation/field-checks.ts';
 import { findField } from './field-path.ts';
 import {
   additionalOf,

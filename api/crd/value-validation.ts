@@ -7,7 +7,6 @@ import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote, goPlain } from '../meta/go-text.ts';
-import { oneOf } from '../validation/field-checks.ts';
 import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';

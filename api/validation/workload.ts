@@ -70,8 +70,8 @@ export const validateCollisionCount = (now: number | undefined, before: number |
     : [];
 
 /**
- * Validates a workload's status: `counts` must not be negative, `parts` must not exceed `status.replicas`, and available
- * replicas must not exceed ready ones. `readyName` is how that last error names the field.
+ * Validates a workload's status. `counts` must not be negative, `parts` must not exceed `status.replicas`, and
+ * `availableReplicas` must not exceed `readyReplicas`, which the error message calls `readyName`.
  */
 export function validateReplicaCounts<K extends string>(
   status: (Counts<K> & { replicas?: number; readyReplicas?: number; availableReplicas?: number }) | undefined,
