@@ -16,7 +16,7 @@ function roundedOutsideDriverFields(value: unknown): unknown {
   );
 }
 
-/** Controllers copy a driver's JSON and write it back, so it must stay exact. They compute with the other fields. */
+/** Keeps a driver's JSON exact, because controllers write it back. Rounds other fields, which they use as numbers. */
 const parseDeviceObject: JsonParser = (text) => {
   const marked = withMarkedIntegers(text);
   return marked === text ? JSON.parse(text) : roundedOutsideDriverFields(JSON.parse(marked));

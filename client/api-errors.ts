@@ -28,7 +28,7 @@ export const isOutage = (error: unknown): error is ApiError => [0, 503, 504].som
 export const isDeclined = (error: unknown): error is ApiError =>
   error instanceof ApiError && error.code >= 400 && error.code < 500 && error.code !== 429;
 
-/** True if the API server could not call a webhook. Only the message tells this 500 from others. */
+/** True if the API server could not call a webhook. Only the message distinguishes this from other 500 errors. */
 export const isWebhookDown = (error: unknown): error is ApiError =>
   isCode(error, 500) && error.message.includes('failed calling webhook "');
 

@@ -45,8 +45,8 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
 
 export interface InformerEnvironment extends ListWatchEnvironment {
   /**
-   * Checks whether the server serves the resource. A 403 does not tell, because RBAC runs first: it can refuse a
-   * request for an unserved resource, which would otherwise get a 404.
+   * Checks whether the server serves the resource. A 403 leaves that open: the server checks RBAC first, so a request
+   * for an unserved resource may get a 403 instead of a 404.
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;

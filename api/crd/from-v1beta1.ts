@@ -17,7 +17,7 @@ interface BetaSpec extends Pick<BetaVersion, 'subresources' | 'additionalPrinter
   preserveUnknownFields?: boolean;
 }
 
-/** Converts a CustomResourceDefinition to v1. kube-apiserver stores all definitions as v1beta1, which is shorter. */
+/** Converts a CustomResourceDefinition to v1. kube-apiserver stores every definition in the shorter v1beta1 form. */
 export function definitionFromV1beta1(stored: KubeObject): KubeObject {
   const { validation, subresources, additionalPrinterColumns, selectableFields, version, ...spec } =
     stored.spec as BetaSpec;

@@ -198,8 +198,8 @@ function validateVersionSchema(
   const before = (name: string): Version | undefined => old?.spec.versions.find((each) => each.name === name);
   const withStatus = (path === 'spec.validation' ? versions : [version]).filter(hasStatus);
   const errors = withStatus.length > 0 ? validateStatusRoot(schema, at) : [];
-  // Accept an unchanged schema, even if validation has become stricter since it was stored. It must still suit a status
-  // subresource that this update adds.
+  // Accept an unchanged schema, even if validation has become stricter since the schema was stored. But if this update
+  // adds the status subresource, the schema's root must meet the rules for that subresource.
   if (deepEqual(before(version.name)?.schema, version.schema))
     return withStatus.every(({ name }) => hasStatus(before(name))) ? [] : errors;
   if (schema.nullable) errors.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'));

@@ -70,8 +70,8 @@ function updateErrors(
 }
 
 /**
- * Drops the errors that the stored object already has. An older release with fewer rules may have stored it, and
- * clients must still be able to update it, for example to remove a finalizer.
+ * Drops the errors that the stored object already has. An older release with fewer rules may have stored an invalid
+ * object, and clients must still be able to update that object, for example to remove a finalizer.
  */
 const keepingStoredFaults =
   (validate: UpdateValidator = () => []): UpdateValidator =>

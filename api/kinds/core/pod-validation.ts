@@ -32,7 +32,7 @@ export function validatePod(pod: Pod): FieldError[] {
   ];
 }
 
-/** Refuses token projections in a pod without a service account. That is rare: admission sets `default`. */
+/** Refuses token projections in a pod without a service account. Admission normally sets the account to `default`. */
 const tokensWithoutAccount = (spec: PodSpec): FieldError[] =>
   each(spec.volumes, 'spec.volumes', (volume, at) =>
     each(volume.projected?.sources, `${at}.projected.sources`, (source, sourceAt) =>

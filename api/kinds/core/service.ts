@@ -52,7 +52,7 @@ function keepAllocated(service: Service, old: Service): void {
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 
-/** Removes fields that the new Service type does not use. If the update changed one, it stays and fails validation. */
+/** Removes fields that the new Service type does not use. A field that the update changed stays, to fail validation. */
 function dropUnused(service: Service, old: Service): void {
   const { spec } = service;
   const before = old.spec;
