@@ -1,7 +1,7 @@
 import t from 'tap';
 import { errorText } from '../meta/field-error.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
-import { completeObject, errorsOfNew, gvkOf, meta, type Json } from './testing/complete-object.ts';
+import { completeObject, errorsOfNew, gvkOf, meta, podWith, type Json } from './testing/complete-object.ts';
 import { allKinds } from './all-kinds.ts';
 import { validateUpdate } from './validate.ts';
 
@@ -183,5 +183,19 @@ void t.test('an update refuses the same invalid values as a create, unless they 
 void t.test('a Lease accepts a finalizer without a domain', (t) => {
   const lease = gvkOf('Lease', 'coordination.k8s.io');
   t.strictSame(errorsOfNew(lease, completeObject(lease, {}, { ...meta, finalizers: ['cleanup'] })), []);
+  t.end();
+});
+
+void t.test('the name of a CSI driver in a volume is limited in bytes, as elsewhere', (t) => {
+  const pod = podWith({ volumes: [{ name: 'v', csi: { driver: 'é'.repeat(32) } }] });
+  t.equal(errorsOfNew(gvkOf('Pod'), pod)[0], 'spec.volumes[0].csi.driver: Too long: may not be more than 63 bytes');
+  t.end();
+});
+
+void t.test('a ResourceClaimTemplate reports its annotations before its labels, as in Kubernetes', (t) => {
+  const gvk = gvkOf('ResourceClaimTemplate', 'resource.k8s.io');
+  const template = completeObject(gvk, { spec: { metadata: { labels: { '-': '' }, annotations: { '-': '' } } } });
+  const fields = errorsOfNew(gvk, template).map((text) => text.split(':')[0]);
+  t.strictSame(fields, ['spec.metadata.annotations', 'spec.metadata.labels']);
   t.end();
 });

@@ -1,5 +1,5 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
-import { type FieldError } from '../../meta/field-error.ts';
+import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';

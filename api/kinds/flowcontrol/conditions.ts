@@ -1,5 +1,5 @@
 /** Conditions of flow schemas and priority levels. */
-import { type FieldError } from '../../meta/field-error.ts';
+import type { FieldError } from '../../meta/field-error.ts';
 import { each, requiredText, unique } from '../../validation/field-checks.ts';
 
 export function validateConditions(status: { conditions?: { type?: string }[] } | undefined): FieldError[] {

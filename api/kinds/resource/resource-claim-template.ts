@@ -1,5 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { type FieldError } from '../../meta/field-error.ts';
+import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateTemplateMeta } from '../../meta/object-meta.ts';
 import type { ResourceClaimTemplate } from '../../types/resource-v1.ts';
