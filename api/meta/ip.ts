@@ -54,25 +54,28 @@ export function validateCidr(text: string, path: string, unchanged: readonly str
   return beyond ? [invalid(path, text, 'must not have bits set beyond the prefix length')] : [];
 }
 
+export const isUnspecified = (ip: IpAddress): boolean => ip.every((byte) => byte === 0);
+
+export const isLoopback = (ip: IpAddress): boolean =>
+  ip.length === 4 ? ip[0] === 127 : isUnspecified(ip.slice(0, 15)) && ip[15] === 1;
+
+export const isLinkLocalUnicast = (ip: IpAddress): boolean =>
+  ip.length === 4 ? ip[0] === 169 && ip[1] === 254 : ip[0] === 0xfe && (ip[1]! & 0xc0) === 0x80;
+
+export const isLinkLocalMulticast = (ip: IpAddress): boolean =>
+  ip.length === 4 ? ip[0] === 224 && ip[1] === 0 && ip[2] === 0 : ip[0] === 0xff && (ip[1]! & 0x0f) === 2;
+
 /** Refuses addresses that no other machine can reach, such as loopback. */
 export function validateEndpointIp(text: string, path: string): FieldError[] {
-  const ip = parseIp(text);
-  if (ip === undefined) return [invalid(path, text, 'must be a valid IP address')];
-  const v4 = ip.length === 4 ? ip : isMapped(ip) ? ip.slice(12) : undefined;
-  const [a = 0, b = 0, c = 0] = v4 ?? ip;
-  const errors: FieldError[] = [];
-  const refuse = (why: string): void => void errors.push(invalid(path, text, why));
-  if ((v4 ?? ip).every((byte) => byte === 0)) refuse(`may not be unspecified (${text})`);
-  if (v4 ? a === 127 : ip.slice(0, 15).every((byte) => byte === 0) && ip[15] === 1) {
-    refuse('may not be in the loopback range (127.0.0.0/8, ::1/128)');
-  }
-  if (v4 ? a === 169 && b === 254 : a === 0xfe && (b & 0xc0) === 0x80) {
-    refuse('may not be in the link-local range (169.254.0.0/16, fe80::/10)');
-  }
-  if (v4 ? a === 224 && b === 0 && c === 0 : a === 0xff && (b & 0x0f) === 0x02) {
-    refuse('may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)');
-  }
-  return errors;
+  const refuse = (why: string): FieldError[] => [invalid(path, text, why)];
+  const parsed = parseIp(text);
+  if (parsed === undefined) return refuse('must be a valid IP address');
+  const ip = isMapped(parsed) ? parsed.slice(12) : parsed;
+  if (isUnspecified(ip)) return refuse(`may not be unspecified (${text})`);
+  if (isLoopback(ip)) return refuse('may not be in the loopback range (127.0.0.0/8, ::1/128)');
+  if (isLinkLocalUnicast(ip)) return refuse('may not be in the link-local range (169.254.0.0/16, fe80::/10)');
+  if (!isLinkLocalMulticast(ip)) return [];
+  return refuse('may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)');
 }
 
 export const cidrFamily = (text: string): 'IPv4' | 'IPv6' | undefined => ipFamily(text.split('/')[0] ?? '');

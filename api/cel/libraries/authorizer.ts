@@ -1,3 +1,4 @@
+import { isDns1123Label, isDns1123Subdomain } from '../../meta/names.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
 import { opaqueType, type CelType } from '../types.ts';
@@ -107,13 +108,9 @@ const withAttribute =
   (check: CelValue, text: CelValue): CelValue =>
     next(check, resourceCheckType, { attributes: { ...as(check).attributes, [field]: text as string } });
 
-const isLabel = (text: string): boolean => /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/.test(text);
-const isSubdomain = (text: string): boolean =>
-  text.length <= 253 && /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/.test(text);
-
 const serviceAccount = (authorizer: CelValue, namespace: string, name: string): CelValue => {
-  if (!isSubdomain(name)) throw new EvaluationError('Invalid service account name');
-  if (!isLabel(namespace)) throw new EvaluationError('Invalid service account namespace');
+  if (isDns1123Subdomain(name).length > 0) throw new EvaluationError('Invalid service account name');
+  if (isDns1123Label(namespace).length > 0) throw new EvaluationError('Invalid service account namespace');
   return next(authorizer, authorizerType, { serviceAccount: { namespace, name } });
 };
 

@@ -75,3 +75,8 @@ export const celEqual = (a: CelValue, b: CelValue): boolean => {
   if (a instanceof CelType) return b instanceof CelType && a.kind === b.kind && a.name === b.name;
   return false;
 };
+
+export const listHas = (list: CelList, wanted: CelValue): boolean => {
+  for (const value of list.values()) if (celEqual(value, wanted)) return true;
+  return false;
+};

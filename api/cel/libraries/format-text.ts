@@ -86,28 +86,10 @@ const scientific = (value: CelValue, width = precisionDefault): string => {
   return `${mantissa}×10${superscript(`${sign}${exponent.slice(1).padStart(2, '0')}`)}`.padStart(width);
 };
 
-const integerOf = (value: CelValue): bigint | undefined => {
-  if (typeof value === 'bigint') return value;
-  return value instanceof CelUint ? value.value : undefined;
-};
-
-const decimal = (value: CelValue): string => {
-  const integer = integerOf(value);
-  if (integer === undefined) throw wrong('d', value);
-  return integer.toString();
-};
-
-const binary = (value: CelValue): string => {
-  if (typeof value === 'boolean') return value ? '1' : '0';
-  const integer = integerOf(value);
-  if (integer === undefined) throw wrong('b', value);
-  return integer.toString(2);
-};
-
-const octal = (value: CelValue): string => {
-  const integer = integerOf(value);
-  if (integer === undefined) throw wrong('o', value);
-  return integer.toString(8);
+const integer = (verb: string, value: CelValue, radix: number): string => {
+  if (typeof value === 'bigint') return value.toString(radix);
+  if (value instanceof CelUint) return value.value.toString(radix);
+  throw wrong(verb, value);
 };
 
 const hex = (value: CelValue): string => {
@@ -115,9 +97,7 @@ const hex = (value: CelValue): string => {
     const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
     return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
   }
-  const integer = integerOf(value);
-  if (integer === undefined) throw wrong('x', value);
-  return integer.toString(16);
+  return integer('x', value, 16);
 };
 
 /** Formats an element of a list or map as a CEL literal, so strings get quotes. */
@@ -157,11 +137,11 @@ const text = (value: CelValue): string => {
 
 const clauses: Readonly<Record<string, (value: CelValue, precision?: number) => string>> = {
   s: text,
-  d: decimal,
+  d: (value) => integer('d', value, 10),
   f: fixed,
   e: scientific,
-  b: binary,
-  o: octal,
+  b: (value) => (typeof value === 'boolean' ? String(Number(value)) : integer('b', value, 2)),
+  o: (value) => integer('o', value, 8),
   x: hex,
   X: (value) => hex(value).toUpperCase(),
 };

@@ -1,4 +1,14 @@
-import { formatIp, isMapped, parseIp, type IpAddress } from '../../meta/ip.ts';
+import {
+  formatIp,
+  type IpAddress,
+  isLinkLocalMulticast,
+  isLinkLocalUnicast,
+  isLoopback,
+  isMapped,
+  isUnspecified,
+  masked,
+  parseIp,
+} from '../../meta/ip.ts';
 import type { CallCost, Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
 import { opaqueType } from '../types.ts';
@@ -69,12 +79,6 @@ const parses = (parse: (text: string) => unknown, text: string): boolean => {
   }
 };
 
-const masked = (bytes: IpAddress, bits: number): IpAddress =>
-  bytes.map((byte, index) => {
-    const kept = Math.min(Math.max(bits - index * 8, 0), 8);
-    return byte & (0xff << (8 - kept)) & 0xff;
-  });
-
 const cidrText = ({ bytes, bits }: CidrValue): string => `${formatIp(bytes)}/${bits}`;
 
 const contains = ({ bytes, bits }: CidrValue, ip: IpAddress): boolean =>
@@ -87,16 +91,8 @@ const ip = (value: CelValue): IpAddress => (value as IpValue).bytes;
 const cidr = (value: CelValue): CidrValue => value as CidrValue;
 const str = (value: CelValue): string => value as string;
 
-const isUnspecified = (bytes: IpAddress): boolean => bytes.every((byte) => byte === 0);
-const isLoopback = (bytes: IpAddress): boolean =>
-  bytes.length === 4 ? bytes[0] === 127 : bytes.slice(0, 15).every((byte) => byte === 0) && bytes[15] === 1;
 const isMulticast = (bytes: IpAddress): boolean => (bytes.length === 4 ? bytes[0]! >> 4 === 14 : bytes[0] === 0xff);
-const isLinkLocalMulticast = (bytes: IpAddress): boolean =>
-  bytes.length === 4
-    ? bytes[0] === 224 && bytes[1] === 0 && bytes[2] === 0
-    : bytes[0] === 0xff && (bytes[1]! & 0x0f) === 2;
-const isLinkLocalUnicast = (bytes: IpAddress): boolean =>
-  bytes.length === 4 ? bytes[0] === 169 && bytes[1] === 254 : bytes[0] === 0xfe && (bytes[1]! & 0xc0) === 0x80;
+
 const isGlobalUnicast = (bytes: IpAddress): boolean =>
   !isUnspecified(bytes) &&
   !isLoopback(bytes) &&

@@ -1,6 +1,6 @@
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint, divide, modulo } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { asNumeric, celEqual, compareBytes } from './equality.ts';
+import { asNumeric, celEqual, compareBytes, listHas } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue, type CelList } from '../values.ts';
 import { bothOf, shorterOf } from './costs.ts';
@@ -69,8 +69,7 @@ const comparison = (operator: string, holds: (order: number) => boolean): Functi
 
 const contains = (container: CelValue, item: CelValue): boolean => {
   if (container instanceof CelMap) return container.contains?.(item) ?? container.find(item) !== undefined;
-  for (const element of (container as CelList).values()) if (celEqual(element, item)) return true;
-  return false;
+  return listHas(container as CelList, item);
 };
 
 const joinBytes = (a: Uint8Array, b: Uint8Array): Uint8Array => {

@@ -1,16 +1,11 @@
 import type { CallCost, Library } from '../environment.ts';
-import { celEqual } from './equality.ts';
 import { type CelList, EntryMap, mapKey, type CelMap, type CelValue } from '../values.ts';
 import { EvaluationError } from '../errors.ts';
 import { displayValue } from '../display.ts';
-
-const has = (list: CelList, wanted: CelValue): boolean => {
-  for (const value of list.values()) if (celEqual(value, wanted)) return true;
-  return false;
-};
+import { listHas } from './equality.ts';
 
 const contains = (list: CelList, sublist: CelList): boolean => {
-  for (const value of sublist.values()) if (!has(list, value)) return false;
+  for (const value of sublist.values()) if (!listHas(list, value)) return false;
   return true;
 };
 
@@ -30,7 +25,7 @@ export const sets: Library = {
     ],
     [
       '`sets.intersects`(list<A>, list<A>): bool',
-      (a, b) => Array.from((a as CelList).values()).some((value) => has(b as CelList, value)),
+      (a, b) => Array.from((a as CelList).values()).some((value) => listHas(b as CelList, value)),
       product(1),
     ],
   ],
