@@ -5,8 +5,7 @@
  *     6b 38 73 00 | 0a … TypeMeta{v1, ConfigMap} | 12 … the ConfigMap | 1a 00 | 22 00
  */
 import protobuf from 'protobufjs/minimal.js';
-import { structOf, gvkOfObject, schemaOf, typeOf, apiVersionOf } from '../schema/schema.ts';
-import type { GroupVersionKind, StructSchema } from '../schema/schema.ts';
+import { gvkOfObject, schemaOf, apiVersionOf, type GroupVersionKind, type StructSchema } from '../schema/schema.ts';
 import { decodeMessage, decodeRawJson, ProtobufError } from './protobuf-decode.ts';
 import { encodeElement, encodeStruct } from './protobuf-encode.ts';
 
@@ -97,10 +96,7 @@ export function decodeEnvelope(bytes: Uint8Array): ProtobufEnvelope {
 
 /** Decodes the message of an envelope, and adds apiVersion and kind. */
 export function decodeRaw(raw: Uint8Array, gvk: GroupVersionKind): Record<string, unknown> {
-  const name = typeOf(gvk.group, gvk.version, gvk.kind);
-  if (name === undefined)
-    throw new ProtobufError(`no kind "${gvk.kind}" is registered for version "${apiVersionOf(gvk)}"`);
-  return { apiVersion: apiVersionOf(gvk), kind: gvk.kind, ...decodeMessage(structOf(name), raw, decodeEmbedded) };
+  return { apiVersion: apiVersionOf(gvk), kind: gvk.kind, ...decodeMessage(knownSchema(gvk), raw, decodeEmbedded) };
 }
 
 /** Decodes bytes with the `k8s\0` prefix. Throws ProtobufError. */

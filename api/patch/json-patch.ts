@@ -3,6 +3,7 @@ import jsonpatch from 'fast-json-patch';
 import type { Operation } from 'fast-json-patch';
 import { isObject } from '../../base/json-object.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { goJsonType } from '../codec/strict.ts';
 import { clone } from '../meta/clone.ts';
 import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '../meta/status.ts';
 
@@ -13,9 +14,6 @@ export const operationsMax = 10_000;
  * operations could grow the document exponentially
  */
 const copiedLengthMax = 3 * 1024 * 1024;
-
-const typeName = (value: unknown): string =>
-  isObject(value) ? 'object' : typeof value === 'boolean' ? 'bool' : typeof value;
 
 const unescaped = (part: string): string => part.replaceAll('~1', '/').replaceAll('~0', '~');
 
@@ -88,7 +86,7 @@ export function applyJsonPatch(
 ): unknown {
   if (patch === null) return clone(document); // Go clients encode a nil slice of operations as null
   if (!Array.isArray(patch)) {
-    throw newBadRequest(`json: cannot unmarshal ${typeName(patch)} into Go value of type jsonpatch.Patch`);
+    throw newBadRequest(`json: cannot unmarshal ${goJsonType(patch)} into Go value of type jsonpatch.Patch`);
   }
   if (patch.length > operationsMax) {
     throw newRequestEntityTooLarge(

@@ -1,3 +1,4 @@
+import { appArmorAnnotation } from '../pods/app-armor.ts';
 import { allContainers } from '../pods/containers.ts';
 import { safeSysctls0, safeSysctls27, safeSysctls29, safeSysctls32, safeSysctls37 } from '../pods/safe-sysctls.ts';
 import type { LifecycleHandler, Probe, SELinuxOptions } from '../types/core-v1.ts';
@@ -15,7 +16,6 @@ import {
   type Violation,
 } from './check.ts';
 
-const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
 const allowedProfiles: ReadonlySet<string> = new Set(['RuntimeDefault', 'Localhost']);
 
 function appArmor(pod: CheckedPod): Violation | undefined {
@@ -30,7 +30,7 @@ function appArmor(pod: CheckedPod): Violation | undefined {
     ...bad.map(({ securityContext }) => securityContext?.appArmorProfile?.type ?? ''),
   ]);
   const annotations = Object.entries(pod.metadata?.annotations ?? {})
-    .filter(([key, value]) => key.startsWith(appArmorPrefix) && !/^($|runtime\/default$|localhost\/)/.test(value))
+    .filter(([key, value]) => key.startsWith(appArmorAnnotation) && !/^($|runtime\/default$|localhost\/)/.test(value))
     .map(([key, value]) => annotationText(key, value))
     .sort();
   const who = [
