@@ -1,4 +1,4 @@
-import { type History, type MemberState, type Operation, isWrite } from './history.ts';
+import { isWrite, isAnswered, type History, type MemberState } from './history.ts';
 import type { Findings } from './report.ts';
 
 export interface LivenessLimits {
@@ -35,8 +35,7 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
   if (endedAt !== undefined && endedAt < due) return; // the run was too short to decide
 
   const tried = operations.filter((operation) => operation.call >= faultsEndedAt && isWrite(operation.request));
-  const isAnswered = ({ outcome }: Operation): boolean => outcome.status === 'ok' || outcome.status === 'error';
-  const done = tried.some((operation) => isAnswered(operation) && (operation.return ?? Infinity) <= due);
+  const done = tried.some((operation) => isAnswered(operation.outcome) && (operation.return ?? Infinity) <= due);
   if (tried.length > 0 && !done) {
     const text = `no write was answered between the end of the faults (${faultsEndedAt}) and ${due}; the first attempt:`;
     findings.addAbout('Live', text, tried[0]!);
@@ -45,7 +44,7 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
   for (const operation of operations) {
     const latest = operation.call + limits.answerMax;
     if (operation.call < due || (endedAt !== undefined && latest > endedAt)) continue;
-    if (isAnswered(operation) && (operation.return ?? Infinity) <= latest) continue;
+    if (isAnswered(operation.outcome) && (operation.return ?? Infinity) <= latest) continue;
     const text = `not answered within ${limits.answerMax}, long after the faults had ended`;
     findings.addAbout('Live', text, operation);
   }

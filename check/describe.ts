@@ -10,7 +10,7 @@ const shown = (items: readonly string[], joiner = ', '): string =>
     ? items.join(joiner)
     : `${items.slice(0, shownMax).join(joiner)}${joiner}… ${items.length} in all`;
 
-const rangeText = (key: Key, rangeEnd: Key | undefined): string => {
+export const rangeText = (key: Key, rangeEnd: Key | undefined): string => {
   if (rangeEnd === undefined || rangeEnd === '') return key;
   return rangeEnd === '\0' ? `[${key}, …)` : `[${key}, ${rangeEnd})`;
 };

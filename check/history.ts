@@ -117,6 +117,8 @@ export type Request =
 export const isWrite = (request: Request): request is PutRequest | DeleteRequest | TxnRequest =>
   request.kind === 'put' || request.kind === 'delete' || request.kind === 'txn';
 
+export const isSerializable = (request: Request): boolean => request.kind === 'range' && request.serializable === true;
+
 // Responses. `revision` comes from the header: the store's revision when the operation took effect.
 
 export interface PutResult {
@@ -188,6 +190,9 @@ export type Outcome =
   | { readonly status: 'failed'; readonly reason?: string }
   /** The client got no answer, or an error such as a time-out. The request may still be applied. */
   | { readonly status: 'unknown'; readonly reason?: string };
+
+export const isAnswered = ({ status }: Outcome): boolean => status === 'ok' || status === 'error';
+export const mayBeApplied = ({ status }: Outcome): boolean => status === 'ok' || status === 'unknown';
 
 export interface Operation {
   /** Unique in the history, and more than 0. */

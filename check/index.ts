@@ -2,7 +2,7 @@
 import { ByRevision, deriveRevisions, type Claims } from './linearizability/by-revision.ts';
 import { checkConverged, checkLiveness, type LivenessLimits } from './converged.ts';
 import { describeModelOperation, EtcdModel, stateAfter, timedOperations } from './linearizability/etcd-model.ts';
-import type { History } from './history.ts';
+import { isAnswered, type History } from './history.ts';
 import { checkLeaseLives } from './leases/lease-lives.ts';
 import { LeaseTimes } from './lease-times.ts';
 import { checkLinearizability } from './linearizability/linearizability.ts';
@@ -137,7 +137,7 @@ function countsOf(history: History, timeline: Timeline): Omit<CheckStats, 'searc
   const responses = watches.flatMap((watch) => watch.responses);
   return {
     operations: operations.length,
-    answered: operations.filter(({ outcome: { status } }) => status === 'ok' || status === 'error').length,
+    answered: operations.filter(({ outcome }) => isAnswered(outcome)).length,
     unknown: operations.filter(({ outcome: { status } }) => status === 'unknown').length,
     watches: watches.length,
     watchEvents: responses.reduce((sum, { events = [] }) => sum + events.length, 0),

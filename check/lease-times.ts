@@ -1,5 +1,5 @@
 import { addToGroup } from '../base/grouped.ts';
-import { noLease, type History, type LeaseName, type Operation, type Time } from './history.ts';
+import { noLease, mayBeApplied, type History, type LeaseName, type Operation, type Time } from './history.ts';
 
 /** A lease grant that succeeded, or whose outcome is unknown. */
 export interface Grant {
@@ -26,7 +26,7 @@ export class LeaseTimes {
         if (until > Math.max(call, this.#keptUntil.get(request.lease) ?? call))
           this.#keptUntil.set(request.lease, until);
       }
-      if (request.kind !== 'lease-grant' || outcome.status === 'failed' || outcome.status === 'error') continue;
+      if (request.kind !== 'lease-grant' || !mayBeApplied(outcome)) continue;
       const answered =
         outcome.status === 'ok' && outcome.response.kind === 'lease-grant' ? outcome.response : undefined;
       const lease = answered?.lease ?? request.lease;

@@ -1,6 +1,6 @@
 import { addToGroup } from '../base/grouped.ts';
 import type { Findings } from './report.ts';
-import { noLease } from './history.ts';
+import { noLease, isSerializable, mayBeApplied } from './history.ts';
 import type { History, LeaseName, Operation, Request, Result, StateError } from './history.ts';
 import type { LeaseTimes } from './lease-times.ts';
 import type { Sightings } from './sightings.ts';
@@ -25,15 +25,14 @@ export class Refusals {
     this.#leases = leases;
     this.#findings = findings;
     this.#compacts = history.operations.filter(
-      ({ request, outcome }) => request.kind === 'compact' && isPossible(outcome.status),
+      ({ request, outcome }) => request.kind === 'compact' && mayBeApplied(outcome),
     );
     this.#compactedByOthers = history.compactedByOthers === true;
     this.#compactedBefore = history.initial?.compactRevision ?? -1;
     this.#old = new Set(history.initial?.kvs.map(({ lease }) => lease));
     for (const operation of history.operations) {
       const { request, outcome } = operation;
-      if (request.kind === 'lease-revoke' && isPossible(outcome.status))
-        addToGroup(this.#revokes, request.lease, operation);
+      if (request.kind === 'lease-revoke' && mayBeApplied(outcome)) addToGroup(this.#revokes, request.lease, operation);
     }
     this.#sightings = sightings;
   }
@@ -71,7 +70,7 @@ export class Refusals {
         return wrong ? `refused as compacted, but no compaction went beyond ${Math.max(...revisions)}` : undefined;
       }
       case 'future-revision': {
-        if (request.kind === 'range' && request.serializable === true) return undefined; // the member may lag
+        if (isSerializable(request)) return undefined; // the member may lag
         const known = this.#sightings.highestBefore(operation.call)?.revision ?? 0;
         return revisions.every((r) => r <= known)
           ? `refused as a future revision, though an earlier response already had revision ${known}`
@@ -150,7 +149,6 @@ export class Refusals {
   }
 }
 
-const isPossible = (status: string): boolean => status === 'ok' || status === 'unknown';
 const compactTo = ({ request }: Operation): number => (request.kind === 'compact' ? request.revision : -1);
 const isOver = (earlier: Operation, later: Operation): boolean =>
   earlier.outcome.status === 'ok' && earlier.return !== undefined && earlier.return < later.call;

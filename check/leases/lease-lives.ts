@@ -1,5 +1,13 @@
 import { describeKv } from '../describe.ts';
-import { noLease, type History, type LeaseName, type Operation, type RevisionRecord, type Time } from '../history.ts';
+import {
+  noLease,
+  mayBeApplied,
+  type History,
+  type LeaseName,
+  type Operation,
+  type RevisionRecord,
+  type Time,
+} from '../history.ts';
 import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
 
@@ -12,8 +20,6 @@ interface Life {
   end?: RevisionRecord & { readonly time: Time };
 }
 
-const isPossible = ({ outcome: { status } }: Operation): boolean => status === 'ok' || status === 'unknown';
-
 function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> {
   const lives = new Map<LeaseName, Life>();
   const lifeOf = (lease: LeaseName): Life => {
@@ -23,7 +29,7 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
   };
   for (const operation of operations) {
     const { request, outcome, call } = operation;
-    if (!isPossible(operation)) continue;
+    if (!mayBeApplied(outcome)) continue;
     if (request.kind === 'lease-grant') {
       const granted = outcome.status === 'ok' && outcome.response.kind === 'lease-grant' && outcome.response.lease;
       const lease = granted || request.lease;

@@ -15,7 +15,7 @@ import { attribute, seenAt } from './attribution.ts';
 import { describeEvents } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
-import type { History, Operation, Response, Result } from '../history.ts';
+import { isSerializable, type History, type Operation, type Response, type Result } from '../history.ts';
 import type { LeaseTimes } from '../lease-times.ts';
 import type { Findings } from '../report.ts';
 import type { Sightings } from '../sightings.ts';
@@ -40,8 +40,7 @@ function placedOperations(operations: readonly Operation[]): Placed[] {
   const placed: Placed[] = [];
   for (const operation of operations) {
     const { request, outcome } = operation;
-    if (outcome.status !== 'ok' || request.kind === 'lease-keep-alive') continue;
-    if (request.kind === 'range' && request.serializable === true) continue;
+    if (outcome.status !== 'ok' || request.kind === 'lease-keep-alive' || isSerializable(request)) continue;
     placed.push({ operation, response: outcome.response, writes: resultWrites(outcome.response) });
   }
   return placed;

@@ -1,7 +1,7 @@
 import { evaluate, inRange, type LeaseEndRequest, type View } from '../evaluate.ts';
 import { describeOperation, describeRequest } from '../describe.ts';
 import { eventsDifference, resultDifference } from '../difference.ts';
-import { noLease } from '../history.ts';
+import { noLease, isSerializable } from '../history.ts';
 import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response } from '../history.ts';
 import { LeaseTimes } from '../lease-times.ts';
 import type { Model, Timed } from './linearizability.ts';
@@ -264,7 +264,6 @@ const finalRead = (revision: number): ModelOperation => ({
   outcome: { status: 'ok', response: { kind: 'range', kvs: [], count: 0, revision } },
 });
 
-const isSerializable = (request: Request): boolean => request.kind === 'range' && request.serializable === true;
 export const changesState = (request: Request): boolean =>
   request.kind !== 'range' && request.kind !== 'lease-keep-alive';
 

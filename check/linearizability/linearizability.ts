@@ -46,18 +46,13 @@ export type Verdict<O> =
   /** The search has reached `stepsMax`. */
   | { readonly verdict: 'unknown'; readonly steps: number };
 
-export interface SearchOptions {
-  /** the maximum total number of model steps */
-  readonly stepsMax?: number;
-}
-export const stepsMaxDefault = 5_000_000;
-
+/** `stepsMax` limits the total number of model steps. */
 export function checkLinearizability<S, O>(
   model: Model<S, O>,
   operations: readonly Timed<O>[],
-  options: SearchOptions = {},
+  { stepsMax = 5_000_000 } = {},
 ): Verdict<O> {
-  return new Search(model, operations, options.stepsMax ?? stepsMaxDefault).run();
+  return new Search(model, operations, stepsMax).run();
 }
 
 /**

@@ -2,7 +2,7 @@ import { addToGroup } from '../../base/grouped.ts';
 import type { Claims } from './by-revision.ts';
 import { resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
-import type { Operation } from '../history.ts';
+import { isSerializable, type Operation } from '../history.ts';
 import type { Findings } from '../report.ts';
 import { sightingsIn } from '../sightings.ts';
 import type { Timeline } from '../timeline.ts';
@@ -17,7 +17,7 @@ export function checkSerializable(
   claims: Claims,
   findings: Findings,
 ): void {
-  const reads = operations.filter(({ request }) => request.kind === 'range' && request.serializable === true);
+  const reads = operations.filter(({ request }) => isSerializable(request));
   const sessions = new Map<string, Operation[]>();
   for (const operation of reads) {
     const { outcome, member, session } = operation;

@@ -3,7 +3,7 @@
  * suite), under the names that etcd uses. We add two checks: every delivered event really happened (`Genuine`), and a
  * compaction cancels a watch only if the watch needs compacted revisions (`CompactCancel`).
  */
-import { describeEvent, describeKv } from '../describe.ts';
+import { describeEvent, describeKv, rangeText } from '../describe.ts';
 import { sameEvent, sameKv } from '../difference.ts';
 import type { Event, History, Watch } from '../history.ts';
 import type { Claims } from '../linearizability/by-revision.ts';
@@ -247,6 +247,6 @@ function makersOf(text: string, claims: Claims): number[] {
 
 function describeWatch({ id, client, member, request }: Watch): string {
   const { key, rangeEnd, startRevision } = request;
-  const range = rangeEnd ? `[${key}, ${rangeEnd === '\0' ? '…' : rangeEnd})` : key;
+  const range = rangeText(key, rangeEnd);
   return `watch ${id} of client ${client}${member === undefined ? '' : ` at ${member}`} on ${range} from ${startRevision || 'now'}`;
 }

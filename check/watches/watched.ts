@@ -1,6 +1,6 @@
 import type { Claims } from '../linearizability/by-revision.ts';
 import { inRange } from '../evaluate.ts';
-import type { Event, History, Time, Watch, WatchResponse } from '../history.ts';
+import { mayBeApplied, type Event, type History, type Time, type Watch, type WatchResponse } from '../history.ts';
 import type { Timeline } from '../timeline.ts';
 
 export interface Delivered {
@@ -22,9 +22,7 @@ export interface Truth {
 
 export function truthOf(timeline: Timeline, claims: Claims, history: History): Truth {
   const compacts = history.operations.flatMap(({ request, outcome, call }) =>
-    request.kind === 'compact' && (outcome.status === 'ok' || outcome.status === 'unknown')
-      ? [{ call, revision: request.revision }]
-      : [],
+    request.kind === 'compact' && mayBeApplied(outcome) ? [{ call, revision: request.revision }] : [],
   );
   const before = history.initial?.compactRevision ?? -1;
   return {
