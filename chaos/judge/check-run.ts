@@ -7,7 +7,7 @@ import { checkKubeHistory } from './check-kube.ts';
 import { Projection } from './projection.ts';
 import { violation } from './violation.ts';
 
-/** Above this many operations, skip the slow linearizability search. It just cross-checks the revision-based check. */
+/** Longer histories skip the slow linearizability search, which only cross-checks the revision-based check. */
 const searchOperationsMax = 2000;
 
 export interface CheckedRun {
@@ -32,7 +32,7 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
     endedAt: recorder.now(),
   });
   const { violations, stats } = checkHistory(history, { searchOperationsMax });
-  const kubeViolations = checkKubeHistory(kube.history);
+  const kubeViolations = checkKubeHistory(kube);
   const truthViolations = truth.problems.map((text) => violation('TruthWatch', text));
   return {
     violations: [...violations, ...truthViolations, ...kubeViolations],

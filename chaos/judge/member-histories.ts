@@ -78,8 +78,6 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
   }).finally(() => clearTimeout(timer));
 }
 
-const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
-
 /**
  * Checks that each member's history has exactly the events in `truth`. These are the events that a watch recorded
  * during the run, for the keys that the load generator writes.
@@ -98,7 +96,7 @@ export async function checkMemberHistories(
     if (expected.length === 0) break;
     const client = new StoreClient(cluster.layout, replica);
     try {
-      const revisions = byRevision(await historyOf(client, from, last));
+      const revisions = grouped(await historyOf(client, from, last), ({ kv }) => kv.modRevision);
       const known = new Set(expected.map(({ revision }) => revision));
       for (const { revision, events } of expected) {
         const difference = eventsDifference(events, revisions.get(revision) ?? []);

@@ -1,5 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import { noLease, type Operation, type Outcome, type Request, type Response, isWrite } from '../../check/history.ts';
+import { noLease, isWrite, isAnswered, type Outcome, type Request, type Response } from '../../check/history.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { pause } from '../waits.ts';
 import type { Activity } from './activity.ts';
@@ -23,25 +23,18 @@ const pauseAfterFailureMs = 20;
 const avoidMs = 1000;
 
 function keepAlive(client: StoreClient, message: object): Promise<object> {
-  return new Promise((resolve, reject) => {
-    const stream = client.stream<object>('Lease/LeaseKeepAlive');
-    const timer = setTimeout(() => {
-      stream.cancel();
-      reject(new Error('keep-alive: timed out'));
-    }, callTimeoutMs);
-    const end = (): void => {
-      clearTimeout(timer);
-      stream.cancel();
-    };
-    stream.on('data', (answer: object) => {
-      end();
-      resolve(answer);
-    });
+  const stream = client.stream<object>('Lease/LeaseKeepAlive');
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<object>((resolve, reject) => {
+    timer = setTimeout(() => reject(new Error('keep-alive: timed out')), callTimeoutMs);
+    stream.on('data', resolve);
     stream.on('status', ({ code, details }) => {
-      end();
       reject(new Error(code === status.OK ? 'keep-alive: the stream ended' : details));
     });
     stream.write(message);
+  }).finally(() => {
+    clearTimeout(timer);
+    stream.cancel();
   });
 }
 
@@ -125,13 +118,13 @@ export class EtcdLoadClient {
     const client = this.#clients[at]!;
     const startMs = activity.nowMs();
     const finish = recorder.begin(this.#memory.client, client.member, cluster.runOf(client.member), request);
-    const outcome: Operation['outcome'] = await perform(client, request);
+    const outcome = await perform(client, request);
     finish(outcome);
-    const answered = outcome.status === 'ok' || outcome.status === 'error';
+    const answered = isAnswered(outcome);
     activity.add('etcd', startMs, answered, isWrite(request));
     if (outcome.status === 'ok') remember(this.#memory, request, outcome.response);
     if (outcome.status === 'error' && outcome.error === 'lease-not-found') this.#memory.lease = noLease;
-    if (!answered) {
+    if (outcome.status === 'failed' || outcome.status === 'unknown') {
       activity.error('etcd', outcome.reason ?? '');
       this.#avoidUntilMs[at] = activity.nowMs() + avoidMs;
     }

@@ -39,7 +39,7 @@ export const configMap = (name: string, number: number, resourceVersion?: number
 export type KubeOutcome = 'ok' | 'unknown' | 'refused';
 
 /** Records the reads, writes and watch events that clients of the Kubernetes API observe. */
-export class KubeRecorder {
+export class KubeRecorder implements KubeHistory {
   readonly activity: Activity;
   readonly writes: KubeWrite[] = [];
   readonly reads: KubeRead[] = [];
@@ -49,11 +49,6 @@ export class KubeRecorder {
 
   constructor(activity: Activity) {
     this.activity = activity;
-  }
-
-  get history(): KubeHistory {
-    const { writes, reads, increments, watches, counters } = this;
-    return { writes, reads, increments, watches, counters };
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { WatchRequest as WireRequest, WatchResponse as WireResponse } from '../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../wire/proto/load.ts';
 import type { WatchRequest, WatchResponse } from '../../check/history.ts';
-import { bytesOf, eventOf } from '../../check/wire.ts';
+import { eventOf, watchMessage } from '../../check/wire.ts';
 import type { StoreClient } from '../cluster/store-client.ts';
 import { status } from '@grpc/grpc-js';
 
@@ -35,17 +35,7 @@ export function openWatch(
   const send = (message: Loose<WireRequest>): void => void stream.write(message);
   stream.on('data', (response: WireResponse) => onMessage(messageOf(response)));
   stream.on('status', ({ code, details }) => onEnd(code === status.OK ? '' : details));
-  send({
-    createRequest: {
-      key: bytesOf(request.key),
-      rangeEnd: bytesOf(request.rangeEnd ?? ''),
-      startRevision: request.startRevision ?? 0,
-      progressNotify: request.progressNotify ?? false,
-      filters: (request.filters ?? []).map((filter) => (filter === 'noput' ? 0 : 1)),
-      prevKv: request.prevKv ?? false,
-      fragment: request.fragment ?? false,
-    },
-  });
+  send({ createRequest: watchMessage(request, 0) }); // with the id 0, the store chooses one
   return {
     requestProgress: () => send({ progressRequest: {} }),
     cancel: () => stream.cancel(),
