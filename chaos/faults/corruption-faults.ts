@@ -77,8 +77,8 @@ async function writePastSnapshots({ cluster, victims }: InjectionContext): Promi
 }
 
 /**
- * Stops a member while it has a snapshot file on disk. That file exists only until the member has loaded it, so this
- * partitions the member until it needs a snapshot, and kills it between receiving and loading the snapshot.
+ * Stops a member while it has a snapshot file on disk. The file exists only until the member has loaded the snapshot.
+ * So we partition the member until it needs a snapshot, and kill the member before it loads the one that it receives.
  */
 async function killBeforeSnapshotLoad(injection: InjectionContext, victim: string): Promise<void> {
   const { cluster } = injection;
@@ -150,17 +150,22 @@ async function healDamaged(
 
 const flipped = 'a bit of it is flipped';
 
+/** Flips a bit of the byte at offset `at`. The fault's number chooses the bit. */
+function flipAt({ scheduled }: InjectionContext, file: string, at: number): { detail: string; undo: () => void } {
+  const bit = scheduled.number % 8;
+  flip(file, at, bit);
+  return { detail: `bit ${bit} of byte ${at} of ${basename(file)}`, undo: () => flip(file, at, bit) };
+}
+
 /**
  * Flips a bit in an acknowledged record in the middle of the log, with intact records after it. A crash cannot cause
  * such damage.
  */
-function flipInLog({ scheduled }: InjectionContext, file: string): { detail: string; undo: () => void } {
+function flipInLog(injection: InjectionContext, file: string): ReturnType<typeof flipAt> {
   const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
-  const at = segmentHeaderBytes + Math.floor(scheduled.strength * (lastSound - segmentHeaderBytes));
-  const bit = scheduled.number % 8;
-  flip(file, at, bit);
-  return { detail: `bit ${bit} of byte ${at} of ${basename(file)}`, undo: () => flip(file, at, bit) };
+  const at = segmentHeaderBytes + Math.floor(injection.scheduled.strength * (lastSound - segmentHeaderBytes));
+  return flipAt(injection, file, at);
 }
 
 export const flippedLog: Inject = (injection) =>
@@ -197,14 +202,8 @@ export const lastingDamage: Inject = async (injection) => {
  */
 export const flippedSnapshot: Inject = (injection) =>
   damageStopped(injection, 'snap', (victim, file) => {
-    const at = Math.floor(injection.scheduled.strength * statSync(file).size);
-    const bit = injection.scheduled.number % 8;
-    flip(file, at, bit);
-    return {
-      detail: `bit ${bit} of byte ${at} of ${basename(file)}`,
-      heal: () =>
-        healDamaged(injection, victim, file, { what: flipped, undo: () => flip(file, at, bit), isNeeded: false }),
-    };
+    const { detail, undo } = flipAt(injection, file, Math.floor(injection.scheduled.strength * statSync(file).size));
+    return { detail, heal: () => healDamaged(injection, victim, file, { what: flipped, undo, isNeeded: false }) };
   });
 
 /**

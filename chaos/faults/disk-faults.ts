@@ -1,24 +1,14 @@
-import { messageOf } from '../../base/message-of.ts';
-import { NotNowError, victimOf, type Inject, type Injected, type InjectionContext } from './injector.ts';
+import { victimOf, notNow, type Inject, type Injected, type InjectionContext } from './injector.ts';
 
 /** How long to wait for a member to exit. A graceful shutdown can take eight seconds, so this must be longer. */
 const diskTimeoutMs = 12_000;
-
-/** Throws NotNowError if the member's process does not answer, because it has ended or has not started. */
-async function orNotNow<T>(asked: Promise<T>): Promise<T> {
-  try {
-    return await asked;
-  } catch (error) {
-    throw new NotNowError(messageOf(error));
-  }
-}
 
 export const arm = (
   { cluster }: InjectionContext,
   victim: string,
   point: string,
   terms: string | undefined,
-): Promise<void> => orNotNow(cluster.faultPoint(victim, point, terms));
+): Promise<void> => cluster.faultPoint(victim, point, terms).catch(notNow);
 
 /** Delays every fdatasync of the Raft log, until the fault is healed or the process restarts. */
 export const slowDisk: Inject = async (injection) => {
@@ -38,7 +28,7 @@ const refusing =
     const { cluster, scheduled } = injection;
     const victim = victimOf(injection);
     const point = scheduled.strength < 0.5 ? 'raftBeforeSave' : 'walBeforeSync';
-    const hitsBefore = await orNotNow(cluster.faultHits(victim, point));
+    const hitsBefore = await cluster.faultHits(victim, point).catch(notNow);
     cluster.expectEnd(victim);
     await arm(injection, victim, point, `return("${code}")`);
     let ended = await cluster.ended(victim, diskTimeoutMs);

@@ -13,7 +13,7 @@ import type { FaultRecord } from './fault-record.ts';
 export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
   /** the entries that must occur for the run to be complete */
   readonly required: readonly FaultEntry[];
-  /** ends the schedule and the active faults, except the first occurrence of a required one */
+  /** aborting it ends the schedule and the active faults, but lets each `required` fault run in full once */
   readonly signal: AbortSignal;
   /** called when a fault's targets have recovered. Unless faults overlap, the next one waits for this callback */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
@@ -192,7 +192,7 @@ export class FaultRunner {
   }
 }
 
-/** Prolongs a fault, but not after an interruption, which leaves only a few seconds to heal it. */
+/** Prolongs a fault, unless the user has interrupted the run: then only a few seconds remain to heal the fault. */
 async function linger(injected: Injected, interruption: AbortSignal): Promise<string | undefined> {
   if (injected.linger === undefined || interruption.aborted) return undefined;
   try {

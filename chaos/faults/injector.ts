@@ -43,6 +43,11 @@ export function postpone(error: unknown): never {
   throw new NotNowError(`a request to the API failed: ${messageOf(error)}`, { cause: error });
 }
 
+/** For a `catch`: postpones a fault because a replica does not answer, perhaps because of another fault. */
+export function notNow(error: unknown): never {
+  throw new NotNowError(messageOf(error));
+}
+
 export const victimOf = ({ victims }: InjectionContext): string => {
   const [victim] = victims;
   if (victim === undefined) throw new NotNowError('it has no target');

@@ -1,9 +1,8 @@
 import { sleep } from '../../base/clock.ts';
-import { messageOf } from '../../base/message-of.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { arm } from './disk-faults.ts';
-import { NotNowError, victimOf, type Inject, type InjectionContext } from './injector.ts';
+import { NotNowError, victimOf, notNow, type Inject, type InjectionContext } from './injector.ts';
 
 const callTimeoutMs = 20_000;
 const killDelayMsMax = 30;
@@ -61,9 +60,7 @@ async function runAtVictim(
 const undisturbed =
   (maintenance: Maintenance): Inject =>
   async (injection) => {
-    const detail = await runAtVictim(maintenance, injection).catch((error: unknown) => {
-      throw new NotNowError(messageOf(error)); // another fault may have taken down the leader
-    });
+    const detail = await runAtVictim(maintenance, injection).catch(notNow);
     return { detail, heal: async () => undefined };
   };
 

@@ -10,23 +10,9 @@ import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
 const replacementMs = 20_000;
 const pollMs = 400;
 
-/** Runs the steps until one returns a problem. */
-async function firstProblem(steps: readonly (() => Promise<string | undefined>)[]): Promise<string | undefined> {
-  for (const step of steps) {
-    const problem = await step();
-    if (problem !== undefined) return problem;
-  }
-  return undefined;
-}
-
 /** Waits until a node works again and the web workload has recovered from the fault. */
-const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
-  firstProblem([
-    () => web.untilNodeReady(node),
-    () => web.untilServes(),
-    () => web.untilNoneEnds(),
-    () => web.untilNoneHangs(),
-  ]);
+const recovered = async (web: WebLoad, node: string): Promise<string | undefined> =>
+  (await web.untilNodeReady(node)) ?? (await web.untilServes()) ?? (await web.untilNoneEnds()) ?? web.untilNoneHangs();
 
 /**
  * Lists the pods before a node fault. The returned function reports which of them have moved since. With `waits`, that
@@ -134,11 +120,8 @@ export const killKubelet: Inject = async (injection) => {
     heal: async () => {
       await cluster.startAndWait(victim);
       if (web === undefined || before === undefined) return undefined;
-      return firstProblem([
-        () => web.untilNodeReady(victim),
-        () => changedContainers(web, victim, before),
-        () => recovered(web, victim),
-      ]);
+      const problem = (await web.untilNodeReady(victim)) ?? (await changedContainers(web, victim, before));
+      return problem ?? recovered(web, victim);
     },
   };
 };

@@ -6,6 +6,7 @@ import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { bytesOf } from '../../check/wire.ts';
 import { RestClient } from '../../client/rest-client.ts';
+import { until } from '../waits.ts';
 import { NotNowError, type Inject } from './injector.ts';
 
 /** `connections * writersPerConnection` exceeds the number of writes that a member can queue (`pendingCommandsMax`). */
@@ -51,16 +52,11 @@ async function probeMs(cluster: ChaosCluster, name: string): Promise<number> {
 }
 
 async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: number): Promise<string | undefined> {
-  const deadline = systemClock.monotonicMs() + recoveryMs;
-  for (;;) {
-    const ms = await probeMs(cluster, name);
-    if (ms <= Math.max(quickMs, slowdownMax * beforeMs)) return undefined;
-    if (systemClock.monotonicMs() > deadline) {
-      const now = ms === Infinity ? 'fail' : `take ${ms} ms`;
-      return `${name} has not recovered after ${recoveryMs / 1000} s: ${probeWrites} writes now ${now}; before the overload they took ${beforeMs} ms`;
-    }
-    await sleep(100);
-  }
+  let ms = Infinity;
+  const isQuick = async () => (ms = await probeMs(cluster, name)) <= Math.max(quickMs, slowdownMax * beforeMs);
+  if (await until(isQuick, recoveryMs)) return undefined;
+  const now = ms === Infinity ? 'fail' : `take ${ms} ms`;
+  return `${name} has not recovered after ${recoveryMs / 1000} s: ${probeWrites} writes now ${now}; before the overload they took ${beforeMs} ms`;
 }
 
 /** Starts `length` tasks 1 ms apart, so that the first ones can send their calls while the others are being created. */
