@@ -1,3 +1,4 @@
+import { grouped } from '../../base/grouped.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Done } from '../load/activity.ts';
 
@@ -114,26 +115,19 @@ export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecor
 
 export function outagesByFault(faults: readonly FaultRecord[], done: readonly Done[], endMs: number): FaultSummary[] {
   const all = stallsOf(done, faults[0]?.fromMs ?? 0, endMs);
-  const byKind = new Map<string, { lengths: number[]; leaderHits: number }>();
+
   const longestOf = new Map<FaultRecord | undefined, number>();
   for (const gap of all) {
     const cause = causeOf(gap, faults);
     longestOf.set(cause, Math.max(longestOf.get(cause) ?? 0, lengthOf(gap)));
   }
-  for (const record of faults) {
-    const { fault, leaderHit } = record;
-    const kind = byKind.get(fault) ?? { lengths: [], leaderHits: 0 };
-    byKind.set(fault, kind);
-    kind.lengths.push(longestOf.get(record) ?? 0);
-    if (leaderHit) kind.leaderHits++;
-  }
-  return [...byKind]
-    .map(([fault, { lengths, leaderHits }]) => {
-      const sorted = lengths.sort((a, b) => a - b);
+  return [...grouped(faults, ({ fault }) => fault)]
+    .map(([fault, records]) => {
+      const sorted = records.map((record) => longestOf.get(record) ?? 0).sort((a, b) => a - b);
       return {
         fault,
         count: sorted.length,
-        leaderHits,
+        leaderHits: records.filter(({ leaderHit }) => leaderHit).length,
         medianMs: Math.round(sorted[Math.floor(sorted.length / 2)] ?? 0),
         longestMs: Math.round(sorted.at(-1) ?? 0),
       };

@@ -1,3 +1,4 @@
+import { counted } from '../../base/text/counted.ts';
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { Availability } from './availability.ts';
 import { hasFigures, type ChaosResult, type RunResult } from './run-result.ts';
@@ -16,7 +17,7 @@ function clientSections(result: RunResult): string {
       isMeasured ? `${(available * 100).toFixed(2)} %` : 'not measured',
       `write availability of the ${api} API${outages.length > 0 ? ` (longest outage ${longestMs} ms)` : ''}`,
     );
-  const verdict = violations.length === 0 ? 'No violations' : `${violations.length} violations`;
+  const verdict = violations.length === 0 ? 'No violations' : counted(violations.length, 'violation');
   return `<div class="numbers">
 ${figure(verdict, 'found by the checkers', violations.length === 0 ? 'good' : 'bad')}
 ${figure(String(faults.length), 'faults')}
