@@ -1,4 +1,4 @@
-import { isReady } from '../../api/meta/conditions.ts';
+import { isReady, conditionOf } from '../../api/meta/conditions.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import type { DaemonSet, Deployment } from '../../api/types/apps-v1.ts';
 import type { Event, Pod } from '../../api/types/core-v1.ts';
@@ -22,7 +22,7 @@ const counts = (pod: Pod): boolean => isReady(pod) && pod.metadata?.deletionTime
 function stateOf({ metadata, spec, status }: Pod): string {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const waiting = containers.map(({ state }) => state?.waiting?.reason).find(Boolean);
-  const unscheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message;
+  const unscheduled = conditionOf({ status }, 'PodScheduled')?.message;
   const state = waiting ?? unscheduled ?? (status?.phase === 'Running' ? 'running, but not ready' : status?.phase);
   const where = spec?.nodeName ? ` on ${spec.nodeName}` : '';
   return `${metadata?.name}${where}: ${metadata?.deletionTimestamp === undefined ? state : 'being deleted'}`;

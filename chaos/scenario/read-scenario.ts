@@ -13,9 +13,6 @@ import { builtInScenarios } from './built-in.ts';
 import { workloadPattern, type Expectation, type Scenario, type SetUpStep } from './scenario.ts';
 import { YamlValue } from './yaml-value.ts';
 
-const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T): T | undefined =>
-  value && read(value);
-
 function timeOf(value: YamlValue, text = value.text()): number {
   const ms = ownDurationMs(text.trim());
   if (ms !== undefined && ms <= dayMs) return Math.round(ms);
@@ -85,8 +82,8 @@ function faultOf(item: YamlValue, isRandom: boolean): FaultEntry {
     target: target && targetOf(fault, target),
     namespace: namespace?.text(),
     count: count && (count.text().toLowerCase() === 'all' ? 'all' : count.wholeNumber(1, 1000)),
-    atMs: optional(at, timeOf),
-    durationMs: optional(duration, rangeOf),
+    atMs: at && timeOf(at),
+    durationMs: duration && rangeOf(duration),
     weight: weight ? weight.wholeNumber(1, 1000) : 1,
     isExtra: extra?.oneOf(['true', 'false']) === 'true',
   };
@@ -118,7 +115,7 @@ function expectationOf(item: YamlValue): Expectation {
   const { place } = item;
   if ([writesResumeWithin, ready, run].filter(Boolean).length !== 1)
     item.refuse('needs exactly one of writesResumeWithin, ready and run; begin each expectation with "- "');
-  const withinMs = optional(within, timeOf);
+  const withinMs = within && timeOf(within);
   if (ready) {
     const isWorkload = !ready.isMap && workloadPattern.test(ready.text());
     const pods = isWorkload ? ready.text().toLowerCase() : selectorOf(ready, 'deployment/web or app=web');
@@ -151,11 +148,11 @@ export function parseScenario(text: string, name: string, folder: string): Scena
     replicas: fields.replicas && Number(fields.replicas.oneOf(['1', '3', '5'])),
     nodes: fields.nodes && fields.nodes.wholeNumber(0, 10),
     runtime: fields.runtime?.oneOf(['simulated', 'oci']),
-    durationMs: optional(fields.duration, timeOf),
+    durationMs: fields.duration && timeOf(fields.duration),
     isRandom,
-    gapMs: optional(fields.gap, rangeOf) ?? [2000, 2000],
-    leaderChance: optional(fields.leaderChance, chanceOf) ?? 0.5,
-    overlapChance: optional(fields.overlapChance, chanceOf) ?? 0,
+    gapMs: fields.gap ? rangeOf(fields.gap) : [2000, 2000],
+    leaderChance: fields.leaderChance ? chanceOf(fields.leaderChance) : 0.5,
+    overlapChance: fields.overlapChance ? chanceOf(fields.overlapChance) : 0,
     setUp: fields.setup?.list('the step').map((item) => stepOf(item, folder)) ?? [],
     faults: faultsOf(fields.faults ?? root.refuse('needs a list "faults"'), isRandom),
     expect: fields.expect?.list('the expectation').map(expectationOf) ?? [],

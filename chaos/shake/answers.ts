@@ -1,5 +1,6 @@
 /** Canned answers to the operator's calls into pods, because simulated pods run no programs. */
 import { YamlValue } from '../scenario/yaml-value.ts';
+import { globPattern } from './judge/ignored.ts';
 
 interface Answer {
   /** the answer applies from this step on */
@@ -30,10 +31,7 @@ export interface Answers {
 
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
-function globOf(value: YamlValue | undefined): RegExp {
-  const escaped = (value?.text() ?? '*').replace(/[^\w*]/g, '\\$&');
-  return new RegExp(`^${escaped.replace(/\*+/g, '.*')}$`);
-}
+const globOf = (value: YamlValue | undefined): RegExp => new RegExp(`^${globPattern(value?.text() ?? '*')}$`);
 
 const outputOf = (value: YamlValue | undefined): string => value?.rawText().replace(/[^\n]$/, '$&\n') ?? '';
 

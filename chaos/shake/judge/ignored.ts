@@ -6,7 +6,8 @@ export interface Ignored {
   readonly path?: RegExp;
 }
 
-const pattern = (glob: string): string => glob.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*');
+/** Returns the source of a regular expression in which `*` matches any text, and all else is literal. */
+export const globPattern = (glob: string): string => glob.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*');
 
 /** Reads lines such as `Database status.attempts` and `ConfigMap/cache-*`. `source` is the file name for errors. */
 export function parseIgnored(lines: readonly string[], source: string): Ignored[] {
@@ -23,8 +24,10 @@ export function parseIgnored(lines: readonly string[], source: string): Ignored[
     if (kind === undefined || more !== undefined) {
       throw new UserError(`${source}:${index + 1}: write KIND[/NAME] [FIELD], such as "Database status.attempts"`);
     }
-    const id = new RegExp(`^${pattern(kind)}(\\.\\S+)? (.+/)?${pattern(name)}$`, 'i');
-    return [{ id, ...(path !== undefined && { path: new RegExp(`^${pattern(path.replace(/^\./, ''))}($|[.[])`) }) }];
+    const id = new RegExp(`^${globPattern(kind)}(\\.\\S+)? (.+/)?${globPattern(name)}$`, 'i');
+    return [
+      { id, ...(path !== undefined && { path: new RegExp(`^${globPattern(path.replace(/^\./, ''))}($|[.[])`) }) },
+    ];
   });
 }
 

@@ -70,8 +70,7 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
 
 /**
  * Returns lines that list the fields that differ between clean runs. These fields are not compared. The user should see
- * them, because the cause may be a race in the operator. Omits passwords and certificates, which are expected to
- * differ.
+ * the list, because the cause may be a race in the operator. Omits passwords and certificates, which always differ.
  */
 export function describeUncomparedFields({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));

@@ -187,7 +187,7 @@ export class Experiment {
     }
   }
 
-  /** Restarts the operator, as a kubelet would. One that exits after each reconcile pass is treated as if it polled. */
+  /** Restarts the operator, as a kubelet would. An exit after each reconcile pass counts as polling. */
   async #restartLater(): Promise<void> {
     const hadStarted = this.#hasStarted;
     const killed = this.#kill();

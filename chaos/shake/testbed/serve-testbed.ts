@@ -1,4 +1,5 @@
 import { messageOf } from '../../../base/message-of.ts';
+import { endSignals } from '../../../base/system/end-signals.ts';
 import { statusAdvice } from '../../../library/apply-objects.ts';
 import type { Run } from '../run.ts';
 import { Testbed, type TestbedOptions } from './testbed.ts';
@@ -32,6 +33,6 @@ export function serveTestbed(): Promise<never> {
   process.on('exit', () => testbed?.operator.kill());
   return new Promise(() => {
     const end = (): void => void Promise.resolve(testbed?.stop()).finally(() => process.exit(0));
-    for (const event of ['disconnect', 'SIGTERM', 'SIGINT', 'SIGHUP']) process.once(event, end);
+    for (const event of ['disconnect', ...endSignals]) process.once(event, end);
   });
 }
