@@ -75,10 +75,6 @@ async function startTicker(periodMs: number): Promise<{ ticker: Worker; beginMs:
   return { ticker, beginMs: firstMs + Math.ceil((systemClock.monotonicMs() - firstMs) / periodMs) * periodMs };
 }
 
-async function untilDrained(inFlight: () => number): Promise<void> {
-  await pollUntil(() => inFlight() <= 0, drainMsMax, 10);
-}
-
 /**
  * Makes calls until a limit is reached, and waits for their responses.
  * Rejects if a call fails (unless `onEnd` is set), if the server stops responding, or if the signal aborts.
@@ -138,7 +134,7 @@ export async function generate(call: Call, pace: Pace, limits: Limits): Promise<
     return { calls, seconds, latencies, busyShare: performance.eventLoopUtilization(busyBefore).utilization };
   } catch (error) {
     // wait for the calls in flight, or a write could reach the server after the caller has cleaned up
-    await untilDrained(() => started - ended);
+    await pollUntil(() => ended >= started, drainMsMax, 10);
     throw error;
   } finally {
     stopWatching();

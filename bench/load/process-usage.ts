@@ -34,29 +34,24 @@ export function threadSeconds(pid: number): Map<number, number> {
   return threads;
 }
 
-export function residentBytes(pid: number): number {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-  return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
-}
+/** Returns the number after `label` in a file of /proc. Throws if the process is gone, so that its figure is not 0. */
+const numberIn = (file: string, label: string): number =>
+  Number(new RegExp(`^${label}:\\s+(\\d+)`, 'm').exec(readFileSync(file, 'utf8'))?.[1] ?? 0);
+
+export const residentBytes = (pid: number): number => numberIn(`/proc/${pid}/status`, 'VmRSS') * 1024;
 
 /**
  * Returns a process's proportional set size (PSS).
  * A page that n processes share counts as 1/n of a page for each, so PSS values add up to the total memory.
  */
-export function shareBytes(pid: number): number {
-  const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  return Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;
-}
+export const shareBytes = (pid: number): number => numberIn(`/proc/${pid}/smaps_rollup`, 'Pss') * 1024;
 
 /** Returns how often the process's threads woke up since their start. */
-export function wakeUps(pid: number): number {
-  let sum = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    const status = readFileSync(`/proc/${pid}/task/${thread}/status`, 'utf8');
-    sum += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1] ?? 0);
-  }
-  return sum;
-}
+export const wakeUps = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`).reduce(
+    (sum, id) => sum + numberIn(`/proc/${pid}/task/${id}/status`, 'voluntary_ctxt_switches'),
+    0,
+  );
 
 /** Returns the process ids of a cluster that `kuorum up` started, by component. */
 export function componentPids(dataDir: string): Map<string, number> {

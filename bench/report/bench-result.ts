@@ -1,5 +1,6 @@
 import { cpus, totalmem } from 'node:os';
 
+import { counted } from '../../base/text/counted.ts';
 import type { Failover } from '../workloads/kill-leader.ts';
 import type { Repeated } from './rounds.ts';
 
@@ -46,7 +47,7 @@ export const thisHardware = (): string =>
 export const thisMachine = (): string => `${thisHardware()}, Node.js ${process.version}`;
 
 export const sideName = ({ target, replicas }: Side): string =>
-  replicas === undefined ? target : `${target}, ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`;
+  replicas === undefined ? target : `${target}, ${counted(replicas, 'replica')}`;
 
 export const workloadName = ({ workload, inFlight }: Pick<Measurement, 'workload' | 'inFlight'>): string =>
   `${workload}, ${inFlight.toLocaleString('en')} in flight`;

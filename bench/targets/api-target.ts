@@ -1,7 +1,8 @@
-import { once, setMaxListeners } from 'node:events';
+import { setMaxListeners } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { unlessAborted } from '../../base/abort.ts';
 import { sharedContext } from '../../base/crypto/client-pem.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -106,7 +107,7 @@ export class ApiCaller {
 /** Starts a cluster as `kuorum up` does, but with simulated containers. Runs `use`, and then deletes the cluster. */
 export async function withTemporaryCluster<T>(
   replicas: number,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
   use: (cluster: Pick<ApiTarget, 'config' | 'usage'>) => Promise<T>,
 ): Promise<T> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-bench-'));
@@ -117,10 +118,8 @@ export async function withTemporaryCluster<T>(
     const plan = await Cluster.plan({ config: await onReservedPorts(config) });
     const layout = layoutOf(plan.wanted.config);
     cluster = new Cluster(layout);
-    const starting = cluster.run(plan, { signal });
-    // if the signal aborts, do not wait for `starting`. It fails anyway once the `finally` block stops the components
-    const faults = await Promise.race([starting, ...(signal ? [once(signal, 'abort').then(() => [])] : [])]);
-    signal?.throwIfAborted();
+    // after an abort, do not wait for the start: it fails anyway once the `finally` block stops the components
+    const faults = await unlessAborted(cluster.run(plan, { signal }), signal);
     if (faults.length > 0) throw new UserError(faults.join('\n'));
     const pids = componentsOf(layout).flatMap((name) => cluster?.stateOf(name).pid ?? []);
     const usage = (): Promise<Usage> => Promise.resolve({ all: pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0) });

@@ -10,9 +10,9 @@
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { placeCluster, type LocalCluster } from '../../../testing/local-cluster.ts';
+import { withClient } from '../../run/measure-clusters.ts';
 import { fillWithConfigMaps } from './fill.ts';
 import { componentPids, cpuSeconds, residentBytes, shareBytes } from '../../load/process-usage.ts';
 import { Results } from '../report/comparison.ts';
@@ -66,21 +66,12 @@ async function start(cluster: LocalCluster, when: string): Promise<void> {
   console.log(`${when}: the nodes' runtime is ${(await cluster.status()).nodes[0]?.runtime}`);
 }
 
-async function fill(cluster: LocalCluster, objects: number): Promise<void> {
-  const client = createKubeClient({ ...loadKubeconfig(cluster.kubeconfig), userAgent: 'bench' });
-  try {
-    await fillWithConfigMaps(client, objects);
-  } finally {
-    await client.close();
-  }
-}
-
 async function round(objects: number): Promise<void> {
   const cluster = await placeCluster(replicas);
   try {
     await start(cluster, 'first start');
     if (objects > 0) {
-      await fill(cluster, objects);
+      await withClient(loadKubeconfig(cluster.kubeconfig), (client) => fillWithConfigMaps(client, objects));
       await sleep(settleMs);
       recordMemory(`${objects} objects written`, cluster);
     }

@@ -1,11 +1,12 @@
 /** Creates workloads on simulated nodes, and waits until the controllers and the scheduler have handled them. */
 import pLimit from 'p-limit';
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { pollUntil } from '../../../base/time/poll-until.ts';
-import { isNotFound } from '../../../client/api-errors.ts';
+import { ifFound } from '../../../client/api-errors.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { configMaps, deployments, namespaces, nodes, pods, serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -151,15 +152,7 @@ export class ControllerWork {
   async #deleteNamespace(name: string): Promise<number> {
     const resource = this.#client.resource(namespaces);
     await resource.delete(name);
-    return secondsUntil(`${name} is gone`, async () => {
-      try {
-        await resource.get(name);
-        return false;
-      } catch (error) {
-        if (isNotFound(error)) return true;
-        throw error;
-      }
-    });
+    return secondsUntil(`${name} is gone`, async () => (await ifFound(resource.get(name))) === undefined);
   }
 
   /** Halts a node, and returns the seconds from when it is marked as not ready until its pods run on other nodes. */
@@ -173,10 +166,7 @@ export class ControllerWork {
       await informers.synced();
       this.#halted.add(lostNode);
       this.#fleet?.look();
-      await secondsUntil('the node is lost', async () => {
-        const { status } = await this.#client.resource<Node>(nodes).get(lostNode);
-        return status?.conditions?.find(({ type }) => type === 'Ready')?.status !== 'True';
-      });
+      await secondsUntil('the node is lost', async () => !isReady(await this.#client.resource(nodes).get(lostNode)));
       return await secondsUntil(
         'its pods run elsewhere',
         () => lister.list().filter(isReplacement).length >= this.#sizes.lost,

@@ -1,6 +1,7 @@
 /** Creates nodes without kubelets, and pods for them, as work for a scheduler. */
 import type { PodSpec } from '../../../api/types/core-v1.ts';
-import { sleep, systemClock } from '../../../base/clock.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { RestClient } from '../../../client/rest-client.ts';
 import { numbered, repeat } from '../../load/generate.ts';
 
@@ -9,7 +10,6 @@ const timeoutMs = 200_000;
 const hostname = 'kubernetes.io/hostname';
 const zone = 'topology.kubernetes.io/zone';
 const labelSelector = { matchLabels: { app: 'a' } };
-const secondsMs = 1000;
 
 /** The scheduling constraints of each kind of test pod. */
 export const podKinds: Readonly<Record<string, Partial<PodSpec>>> = {
@@ -68,11 +68,10 @@ export class PodsToSchedule {
         spec: { containers, tolerations: [{ operator: 'Exists' }], ...spec },
       }),
     );
-    for (; (await this.#waiting(namespace)) > 0; await sleep(50)) {
-      if (systemClock.monotonicMs() - beginMs > timeoutMs)
-        throw new Error(`${namespace}: some pods are still unscheduled`);
-    }
-    return count / ((systemClock.monotonicMs() - beginMs) / secondsMs);
+    const isDone = async (): Promise<boolean> => (await this.#waiting(namespace)) === 0;
+    if (!(await pollUntil(isDone, beginMs + timeoutMs - systemClock.monotonicMs(), 50)))
+      throw new Error(`${namespace}: some pods are still unscheduled`);
+    return count / ((systemClock.monotonicMs() - beginMs) / 1000);
   }
 
   async #waiting(namespace: string): Promise<number> {
