@@ -19,7 +19,7 @@ import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 type Authentication = Pick<
   ApiServerOptions,
-  'jwt' | 'anonymous' | 'tokenWebhook' | 'bootstrapTokens' | 'requestHeader' | 'audiences'
+  'jwt' | 'anonymous' | 'tokenWebhook' | 'bootstrapTokens' | 'requestHeader'
 >;
 
 /** Reads --oidc-username-prefix; `-` means none. Default: `ISSUER#`, or none if the username claim is `email`. */

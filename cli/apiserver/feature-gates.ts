@@ -1,5 +1,5 @@
 import { isFeature, type Feature } from '../../api/schema/features.ts';
-import { lookupTable } from '../../base/lookup-table.ts';
+import { goBoolean } from '../../base/text/go-flag-values.ts';
 import { invalidArgument } from '../flags/flags.ts';
 import type { Notice } from '../flags/foreign-flag.ts';
 
@@ -102,8 +102,6 @@ add(usuallyOff, { fallback: false, locked: false });
 /** Names that switch all alpha or all beta gates at once. They have no effect in Kuorum. */
 const groups: ReadonlySet<string> = new Set(['AllAlpha', 'AllBeta']);
 
-const isOn = lookupTable({ true: true, false: false, t: true, f: false, '1': true, '0': false });
-
 export interface FeatureGates {
   /** the gates that take effect in Kuorum */
   readonly chosen: ReadonlyMap<Feature, boolean>;
@@ -121,7 +119,7 @@ export function readFeatureGates(texts: readonly string[]): FeatureGates {
   for (const part of texts) {
     const [name = '', value = ''] = part.split('=').map((each) => each.trim());
     if (!part.includes('=')) throw invalidArgument('feature-gates', part, `missing bool value for ${name}`);
-    const isWanted = isOn[value.toLowerCase()];
+    const isWanted = goBoolean(value.toLowerCase());
     if (isWanted === undefined) {
       throw invalidArgument('feature-gates', part, `invalid value of ${name}=${value}`);
     }

@@ -1,3 +1,4 @@
+import { addToGroup } from '../../base/grouped.ts';
 import { UserError } from '../../base/user-error.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { FlagValues, type Flag, type FlagValue } from '../flags/flags.ts';
@@ -25,8 +26,6 @@ const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.nam
 const special: Readonly<Record<string, Flag['type']>> = { version: 'text', help: 'boolean' };
 /** Flags with one dash. The value is either attached (`-v2`) or the next argument (`-v 2`). */
 const shorthands: Readonly<Record<string, string>> = { h: 'help', v: 'v' };
-/** The value that a flag gets if it is given without a value: `--version` means `--version=true`. */
-const impliedValues: Readonly<Record<string, string>> = { version: 'true' };
 
 const typeOf = (name: string): Flag['type'] | undefined =>
   Object.hasOwn(special, name) ? special[name] : (ownFlags.get(name) ?? others.get(name))?.type;
@@ -57,8 +56,7 @@ function readLine(args: readonly string[]): GivenFlag[] {
     if (type === undefined)
       throw new UserError(`unknown flag: --${name}${didYouMean(name, [...ownFlags.keys(), ...others.keys()], '--')}`);
     if (value !== undefined) given.push({ name, text: value });
-    else if (type === 'boolean') given.push({ name, text: 'true' });
-    else if (Object.hasOwn(impliedValues, name)) given.push({ name, text: impliedValues[name] ?? '' });
+    else if (type === 'boolean' || name === 'version') given.push({ name, text: 'true' });
     else if (i + 1 < args.length) given.push({ name, text: args[++i] ?? '' });
     else throw new UserError(`flag needs an argument: --${name}`);
   }
@@ -79,10 +77,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): Pick<Apis
   for (const { name, text } of flags) {
     const foreign = others.get(name);
     if (foreign !== undefined) acceptForeignFlag(foreign, name, text, notices);
-    const own = ownFlags.get(name);
-    if (own === undefined) continue;
-    const known = texts.get(name) ?? [];
-    texts.set(name, [...known, text]);
+    if (ownFlags.has(name)) addToGroup(texts, name, text);
   }
   const values = new Map<string, FlagValue>();
   for (const flag of apiserverFlags) {

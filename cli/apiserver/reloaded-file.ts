@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { inBackground } from '../../base/clock.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import type { Log } from '../../base/log.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { messageOf } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 
 const pollPeriodMs = 5_000;
 
@@ -20,8 +21,6 @@ export interface ReloadedFileOptions<T> {
   readonly reloads?: boolean;
   /** called before changed content takes effect. If it rejects, the old content stays, and the next poll retries */
   readonly admit?: ((text: string) => Promise<void>) | undefined;
-  /** the interval between polls of the file: a multiple of 100 ms; default 5 s */
-  readonly periodMs?: number;
 }
 
 /**
@@ -30,7 +29,6 @@ export interface ReloadedFileOptions<T> {
  */
 export class ReloadedFile<T> {
   readonly #options: ReloadedFileOptions<T>;
-  readonly #cancel: () => void;
   readonly #read: (path: string) => string;
   readonly #initial: T;
   #text: string;
@@ -40,25 +38,18 @@ export class ReloadedFile<T> {
   #isAdmitting = false;
 
   constructor(options: ReloadedFileOptions<T>) {
-    const { flag, path, parse, read, reloads = true, periodMs = pollPeriodMs } = options;
+    const { flag, path, parse, read, reloads = true } = options;
     this.#options = options;
     this.#read = read ?? ((file) => yamlText(readFileSync(file)));
-    try {
-      this.#text = this.#read(path);
-      this.#value = parse(this.#text);
-    } catch (error) {
-      throw new UserError(`--${flag} ${path}: ${messageOf(error)}`);
-    }
+    const prefix = `--${flag} ${path}`;
+    this.#text = withErrorPrefix(prefix, () => this.#read(path));
+    this.#value = withErrorPrefix(prefix, () => parse(this.#text));
     this.#initial = this.#value;
-    this.#cancel = reloads ? inBackground(periodMs, () => this.look()) : () => {};
+    if (reloads) inBackground(pollPeriodMs, () => this.look());
   }
 
   get value(): T {
     return this.#value;
-  }
-
-  stop(): void {
-    this.#cancel();
   }
 
   look(): void {

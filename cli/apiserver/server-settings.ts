@@ -43,9 +43,8 @@ function checkIssuers(issuers: readonly string[]): void {
   }
 }
 
-/** The next two constants are the minimum and maximum of --service-account-max-token-expiration. */
-const hourMs = 3_600_000;
-const longestMs = 2 ** 32 * 1000;
+/** The range of --service-account-max-token-expiration. */
+const expirationMs = { min: 3_600_000, max: 2 ** 32 * 1000 };
 
 function serviceAccountsFrom(values: FlagValues): ApiServerOptions['serviceAccounts'] {
   const signingKey = optionalPem(values, 'service-account-signing-key-file', 'private key');
@@ -59,7 +58,7 @@ function serviceAccountsFrom(values: FlagValues): ApiServerOptions['serviceAccou
   if (jwksUri !== undefined && !jwksUri.startsWith('https:')) {
     throw new UserError(`service-account-jwks-uri requires https scheme, parsed as: ${jwksUri}`);
   }
-  if (maxMs !== 0 && (maxMs < hourMs || maxMs > longestMs)) {
+  if (maxMs !== 0 && (maxMs < expirationMs.min || maxMs > expirationMs.max)) {
     throw new UserError('the service-account-max-token-expiration must be between 1 hour and 2^32 seconds');
   }
   if (signingKey === undefined && verifyKeys.length === 0) return undefined;
