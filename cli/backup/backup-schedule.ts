@@ -71,7 +71,7 @@ function prune(directory: string, saved: string, keep: number | undefined): Pick
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
   const surplus = names.slice(0, behind).slice(0, -(keep ?? defaultKeep));
-  // another schedule may keep a longer history here, which the default must not cut short
+  // without --keep, remove at most one file, because another schedule may keep a longer history in this folder
   const removed = keep === undefined ? surplus.slice(0, 1) : surplus;
   for (const name of removed) rmSync(join(directory, name), { force: true });
   const now = currentStamp();

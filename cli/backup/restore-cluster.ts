@@ -30,7 +30,7 @@ import {
   plainName,
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { reportEtcdLog } from './snapshot-actions.ts';
+import { reportRestored } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {
   readonly file?: string;
@@ -93,18 +93,14 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     refuseRunning(layout);
     // finish an interrupted restore first. Skip an interrupted `recover`, because this restore replaces its data
     if (unfinishedWork(layout)?.kind === 'restore') await finishWork(layout, notice);
-    const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
+    const [restored] = (await makeAll(layout, backup, options)) as [Restored];
     if (wanted !== undefined) {
       saveState(wanted.config);
       noteOrigin(dataDir, wanted.origin);
     }
-    updateState(dataDir, { restoredRevision: Math.max(revision, restoredRevisionOf(dataDir)) });
+    updateState(dataDir, { restoredRevision: Math.max(restored.revision, restoredRevisionOf(dataDir)) });
     await doWork(layout, { kind: 'restore' }, print);
-    const count = layout.replicas.length;
-    print(
-      `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`,
-    );
-    reportEtcdLog(backup, fromLog);
+    reportRestored(backup, counted(layout.replicas.length, 'replica'), restored);
     if (existing === undefined)
       print(`This is a new cluster in ${place.folder}. To restore into an existing one, name it with --data-dir.`);
     print(`\`kuorum up${clusterFlag(options)}\` starts the cluster with the restored data.`);

@@ -5,7 +5,7 @@ import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { logFolderOf } from '../../store/etcd/backup/real-etcd-log.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
-import { restoreBackup } from '../../store/etcd/backup/restore.ts';
+import { restoreBackup, type Restored } from '../../store/etcd/backup/restore.ts';
 import { UserError, throwUserError } from '../../base/user-error.ts';
 import { parseInitialCluster } from '../etcd/member-settings.ts';
 import { checkBackupFile } from '../../cluster/files.ts';
@@ -33,8 +33,14 @@ export async function save(file: string, address: StoreAddress, signal: AbortSig
   if (version !== '') print(`Server version ${version}`);
 }
 
-/** If `file` is the database of an etcd, says what its write-ahead log has added, or that the log is missing. */
-export function reportEtcdLog(file: string, recovered: number): void {
+/**
+ * Prints what was restored from `file` into `target`. If `file` is an etcd's database, also prints how many changes
+ * came from that etcd's write-ahead log, or warns that the log is missing.
+ */
+export function reportRestored(file: string, target: string, restored: Restored): void {
+  const { revision, records, leases, fromLog: recovered } = restored;
+  const content = `revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`;
+  print(`restored ${file} into ${target}: ${content}`);
   const folder = logFolderOf(resolve(file));
   if (recovered > 0) {
     print(
@@ -72,12 +78,8 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
   const restoreMember = async (): Promise<void> => {
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
-    const { memberId, clusterId, revision, records, leases, fromLog } = restored;
-    print(
-      `restored ${file} into ${dataDir}: revision ${revision}, ${counted(records, 'record')}, ${counted(leases, 'lease')}`,
-    );
-    reportEtcdLog(file, fromLog);
-    print(`member ${memberId} of the new cluster ${clusterId}`);
+    reportRestored(file, dataDir, restored);
+    print(`member ${restored.memberId} of the new cluster ${restored.clusterId}`);
   };
   await restoreMember().catch(throwUserError);
 }
