@@ -1,9 +1,6 @@
-export interface LogRequest {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
-  /** '' for all containers */
-  readonly container: string;
+import type { ObjectRef } from './drafts.ts';
+
+export interface LogRequest extends ObjectRef {
   /** true to read the logs from before each container's last restart, like `kubectl logs --previous` */
   readonly previous: boolean;
 }

@@ -16,7 +16,7 @@ void t.test('showLogs repeats no line when it reopens a broken log stream', asyn
   }
   const api = { pathOf: async () => '/log', transport: { stream } } as unknown as ApiAccess;
   const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: [{ name: 'app' }] } })]);
-  const request = { kind: 'pods', namespace: 'shop', name: 'web', container: '', previous: false };
+  const request = { kind: 'pods', namespace: 'shop', name: 'web', previous: false };
   const done = new AbortController();
   const texts: string[] = [];
   const send = async ({ lines }: LogBatch): Promise<void> => {
@@ -31,7 +31,7 @@ void t.test('showLogs repeats no line when it reopens a broken log stream', asyn
 async function firstBatch(stream: (request: { path: string; signals: [AbortSignal] }) => unknown, names = ['app']) {
   const api = { pathOf: async () => '/log', transport: { stream } } as unknown as ApiAccess;
   const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: names.map((name) => ({ name })) } })]);
-  const request = { kind: 'pods', namespace: 'shop', name: 'web', container: '', previous: false };
+  const request = { kind: 'pods', namespace: 'shop', name: 'web', previous: false };
   const done = new AbortController();
   const batches: LogBatch[] = [];
   const send = async (batch: LogBatch): Promise<void> => {
@@ -59,6 +59,16 @@ void t.test('showLogs sends a last line that has no newline', async (t) => {
   t.strictSame(
     batch?.lines.map(({ text }) => text),
     ['up', 'fatal'],
+  );
+});
+
+void t.test("showLogs skips the kubelet's own lines, which have no timestamp", async (t) => {
+  const batch = await firstBatch(async function* () {
+    yield Buffer.from('2026-01-01T12:00:00Z up\nunable to retrieve container logs\n');
+  });
+  t.strictSame(
+    batch?.lines.map(({ text }) => text),
+    ['up'],
   );
 });
 

@@ -66,8 +66,7 @@ class LogReader {
       const containers = [...(pod?.spec?.initContainers ?? []), ...(pod?.spec?.containers ?? [])];
       for (const { name: container } of containers) {
         const id = `${recorded.link.uid} ${container}`;
-        const isWanted = this.#request.container === '' || this.#request.container === container;
-        if (!isWanted || this.#reading.has(id)) continue;
+        if (this.#reading.has(id)) continue;
         if (this.#reading.size >= sourcesMax) {
           this.#failures.set('', `Only ${sourcesMax} containers are shown. Open a pod to see its logs.`);
           return;
@@ -116,6 +115,7 @@ class LogReader {
       const at = line.slice(0, space);
       // `sinceTime` has a resolution of one second, so some lines arrive twice
       if (at <= since) return;
+      if (!/^\d\S+ /.test(line)) return; // without a timestamp, the line is the kubelet's, not the container's
       cursor.at = at;
       this.#waiting.push({ ...source, at, text: line.slice(space + 1, space + lineCharactersMax) });
     };
@@ -127,8 +127,7 @@ class LogReader {
       this.#bell.ring();
       while (this.#waiting.length > waitingLinesMax && !this.#signal.aborted) await sleep(quietMs);
     }
-    // the last line may lack a newline. Skip it if it has no timestamp: the kubelet wrote it, not the container
-    if (/^\d\S+ /.test(rest)) add(rest);
+    add(rest); // the last line may lack a newline
   }
 }
 

@@ -22,7 +22,7 @@ function useLog(kind: string, namespace: string, name: string, previous: boolean
   // `welcome` changes with each reconnect. Clear the lines then, because the proxy sends the last ones again
   useEffect(() => {
     lines.value = [];
-    const subscription = subscribe('logs', { kind, namespace, name, container: '', previous }, (batch) => {
+    const subscription = subscribe('logs', { kind, namespace, name, previous }, (batch) => {
       state.value = batch;
       if (batch.lines.length > 0) lines.value = [...lines.value, ...batch.lines].slice(-linesMax);
     });
