@@ -1,7 +1,7 @@
 import { systemClock, sleep } from '../../base/clock.ts';
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 import { WakeSignal } from './wake-signal.ts';
-import type { Handler } from './exchange.ts';
+import { type Exchange, type Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const quietMsMin = 300;
@@ -17,32 +17,44 @@ export interface View<T extends TopicName> {
 }
 
 /**
- * Calls `read` whenever the cached cluster state or the browser's request changes. Sends the result if it has changed.
+ * Calls `read` at once, and again whenever `record` changes, `bell` rings or `againMs` has passed. Sends the result,
+ * unless it is undefined or the same as the last one.
  */
+export async function sendWhenChanged<T extends TopicName>(
+  { signal, send }: Pick<Exchange<T>, 'signal' | 'send'>,
+  record: ClusterRecord,
+  bell: WakeSignal,
+  read: () => ValueOf<T> | undefined | Promise<ValueOf<T>>,
+  againMs?: number,
+): Promise<void> {
+  const stop = record.listen(() => bell.ring());
+  signal.addEventListener('abort', () => bell.ring());
+  let sent = '';
+  try {
+    for (; !signal.aborted; await bell.wait(againMs)) {
+      const began = systemClock.monotonicMs();
+      const value = await read();
+      if (value === undefined) continue;
+      const text = JSON.stringify(value);
+      if (text !== sent) await send(value);
+      sent = text;
+      const tookMs = systemClock.monotonicMs() - began;
+      await sleep(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
+    }
+  } finally {
+    stop();
+  }
+}
+
+/** Returns a handler that sends the result of `read` again whenever `record` or the browser's request changes it. */
 export const sendChanges =
   <T extends TopicName>(record: ClusterRecord, { read, againMs }: View<T>): Handler<T> =>
-  async (first, { signal, send, onMore }) => {
+  (first, exchange) => {
     const bell = new WakeSignal();
     let request = first;
-    onMore((next) => {
+    exchange.onMore((next) => {
       request = next;
       bell.ring();
     });
-    const stop = record.listen(() => bell.ring());
-    signal.addEventListener('abort', () => bell.ring());
-    let sent = '';
-    try {
-      while (!signal.aborted) {
-        const began = systemClock.monotonicMs();
-        const value = await read(request);
-        const text = JSON.stringify(value);
-        if (text !== sent) await send(value);
-        sent = text;
-        const tookMs = systemClock.monotonicMs() - began;
-        await sleep(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
-        await bell.wait(againMs);
-      }
-    } finally {
-      stop();
-    }
+    return sendWhenChanged(exchange, record, bell, () => read(request), againMs);
   };

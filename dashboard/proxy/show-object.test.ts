@@ -1,7 +1,14 @@
 import t from 'tap';
+import { systemClock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
+import { pollUntil } from '../../base/time/poll-until.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { startTestServer } from '../../testing/api-server.ts';
+import type { ObjectView } from '../model/object-view.ts';
 import { openTab } from '../testing/open-tab.ts';
+import { ApiAccess } from './api-access.ts';
+import { showObject } from './show-object.ts';
 
 void t.test('the dashboard opens and deletes an object with any name that the API accepts', async (t) => {
   const { admin, kubeconfig, stop } = await startTestServer();
@@ -19,4 +26,22 @@ void t.test('the dashboard opens and deletes an object with any name that the AP
     t.equal((await ask('object', { ...of, at: '' })).link?.name, name);
     t.ok(await ask('delete', of));
   }
+});
+
+void t.test('showObject sends the next change soon, even after a very slow update', async (t) => {
+  const { admin, kubeconfig, stop } = await startTestServer();
+  const api = new ApiAccess(loadKubeconfig(await kubeconfig()));
+  t.teardown(() => api.close().then(stop));
+  const done = new AbortController();
+  const monotonicMs = systemClock.monotonicMs.bind(systemClock);
+  const send = async ({ link }: ObjectView): Promise<void> => {
+    if (link !== undefined) return done.abort();
+    await admin.request('POST', '/api/v1/namespaces', { body: { metadata: { name: 'late' } } });
+    // the next reading of the clock says that this update took an hour
+    const anHourLater = (): number => Object.assign(systemClock, { monotonicMs }).monotonicMs() + 3_600_000;
+    Object.assign(systemClock, { monotonicMs: anHourLater });
+  };
+  const request = { kind: 'namespaces', namespace: '', name: 'late', at: '' };
+  void showObject(api, new ClusterRecord(), () => false)(request, { signal: done.signal, send, onMore: () => {} });
+  t.ok(await pollUntil(() => done.signal.aborted, 30_000, 50));
 });

@@ -1,6 +1,6 @@
 import { escapeValue } from '../../api/meta/fields.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
-import { rfc3339, systemClock, sleep } from '../../base/clock.ts';
+import { rfc3339, systemClock } from '../../base/clock.ts';
 import { endpointSlices, apiVersionOf } from '../../client/resources.ts';
 import { briefOf } from '../../diagnosis/model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
@@ -9,6 +9,7 @@ import { conditionsOf, type AnyObject } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
 import { levelRanks } from '../../diagnosis/model/state-words.ts';
 import type { ApiAccess } from './api-access.ts';
+import { sendWhenChanged } from './send-changes.ts';
 import { WakeSignal } from './wake-signal.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
@@ -20,9 +21,6 @@ import { yamlOf } from './yaml-lines.ts';
 
 const relativesMax = 100;
 const depthMax = 3;
-const quietMsMin = 200;
-/** To limit CPU use, the pause after a view is this many times as long as it took to build and send the view. */
-const quietFactor = 10;
 
 const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relative => ({
   link,
@@ -163,7 +161,6 @@ export const showObject =
     /** undefined until we know whether the object exists */
     let own: ObjectView | undefined;
     let failure: Error | undefined;
-    let sent = '';
     const info = await api.kind(kind);
     const typed = (body: AnyObject): AnyObject => ({ apiVersion: apiVersionOf(info), kind: info.kind, ...body });
     const note = (now: AnyObject | undefined): void => {
@@ -187,22 +184,8 @@ export const showObject =
       bell.ring();
     });
     const slices = kind === 'services' ? followSlices(api, request, bell, signal) : undefined;
-    const stop = record.listen(() => bell.ring());
-    signal.addEventListener('abort', () => bell.ring());
-    try {
-      for (;;) {
-        await bell.wait();
-        if (signal.aborted) return;
-        if (failure !== undefined) throw failure;
-        if (own === undefined) continue;
-        const began = systemClock.monotonicMs();
-        const view = withOthers(own, { record, knows, slices: slices?.() }, Infinity);
-        const text = JSON.stringify(view);
-        if (text !== sent) await send(view);
-        sent = text;
-        await sleep(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
-      }
-    } finally {
-      stop();
-    }
+    await sendWhenChanged<'object'>({ signal, send }, record, bell, () => {
+      if (failure !== undefined) throw failure;
+      return own && withOthers(own, { record, knows, slices: slices?.() }, Infinity);
+    });
   };
