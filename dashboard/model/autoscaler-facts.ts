@@ -6,6 +6,7 @@ import type {
   MetricStatus,
   MetricTarget,
 } from '../../api/types/autoscaling-v2.ts';
+import { counted } from '../../base/text/counted.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { Fact } from './object-view.ts';
 
@@ -47,7 +48,7 @@ function arithmetic(metric: Metric, current: Metric, replicas: number, behavior?
   const [now, wanted] = comparedOf(metric.target ?? {}, current.current ?? {});
   if (now === undefined || wanted === undefined) return 'not measured';
   const ratio = now.amount / wanted.amount;
-  const pods = `${replicas} ${replicas === 1 ? 'pod' : 'pods'}`;
+  const pods = counted(replicas, 'pod');
   const result = Math.ceil(replicas * ratio - 1e-9);
   const rules = ratio > 1 ? behavior?.scaleUp : behavior?.scaleDown;
   const tolerance = Number(parseQuantity(rules?.tolerance ?? toleranceDefault).nano) / 1e9;

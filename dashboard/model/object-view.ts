@@ -2,11 +2,9 @@ import type { Brief } from '../../diagnosis/model/brief.ts';
 import type { EventNote } from '../../diagnosis/model/causes/cause.ts';
 import type { Condition, ObjectLink } from '../../diagnosis/model/object.ts';
 import type { Level } from '../../diagnosis/model/state-words.ts';
+import type { ObjectRef } from './drafts.ts';
 
-export interface ObjectRequest {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
+export interface ObjectRequest extends ObjectRef {
   /** the moment at which to show the object, in RFC 3339; '' means the present */
   readonly at: string;
   /** true to show the values of a Secret */

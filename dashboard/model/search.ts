@@ -1,22 +1,17 @@
 import type { Brief } from '../../diagnosis/model/brief.ts';
 import type { ObjectLink } from '../../diagnosis/model/object.ts';
+import type { ObjectRef } from './drafts.ts';
 
 export interface Found {
   readonly link: ObjectLink;
   readonly brief: Brief;
 }
 
-export interface Searched {
-  readonly name: string;
-  readonly namespace: string;
-  readonly kind: string;
-}
-
 /**
  * Returns how well an object matches the search words: the lower the better; undefined if a word does not match. A word
  * may match the name, the namespace or the kind.
  */
-export function searchRank({ name, namespace, kind }: Searched, words: readonly string[]): number | undefined {
+export function searchRank({ name, namespace, kind }: ObjectRef, words: readonly string[]): number | undefined {
   let rank = name.length / 1000;
   for (const word of words) {
     if (name === word) rank -= 2;

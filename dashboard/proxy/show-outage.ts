@@ -28,7 +28,7 @@ export const showOutage =
         (error: unknown) => (isForbidden(error) || isNotFound(error) ? undefined : error),
       );
       since = failure === undefined ? undefined : (since ?? rfc3339(systemClock.nowMs()));
-      // an untrusted certificate means that a new cluster has this address. Remember that even if it stops
+      // an untrusted certificate means that a new cluster has this address. Remember that while the new cluster is down
       isReplaced = failure !== undefined && (isReplaced || untrusted.test(messageOf(failure)));
       const isUnauthorized = failure instanceof ApiError && failure.code === 401;
       await send(since === undefined ? null : { since, isReplaced, isUnauthorized });

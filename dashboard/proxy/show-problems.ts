@@ -6,7 +6,7 @@ import { ProblemFinder } from '../../diagnosis/problem-finder.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import type { FeedState } from './record/feed-record.ts';
 import { sendChanges } from './send-changes.ts';
-import type { ReplicaSource } from './show-replicas.ts';
+import { type KnownReplicas } from './show-replicas.ts';
 
 const brokenMax = 20;
 const problemsMax = 200;
@@ -19,20 +19,16 @@ const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at))
  * Returns a getter for the last known state of the replicas and nodes. A call also starts a refresh in the
  * background, at most once per `recheckMs`.
  */
-function replicaWatch(source: ReplicaSource | undefined): () => ReplicasView | undefined {
-  let found: ReplicasView | undefined;
+function replicaWatch(source: KnownReplicas | undefined): () => ReplicasView | undefined {
   let readMs: number = -Infinity;
   return () => {
     const nowMs = systemClock.monotonicMs();
     if (source !== undefined && nowMs - readMs >= recheckMs) {
       readMs = nowMs;
       // do not await: a replica that does not answer must not delay the first list of problems
-      source.read().then(
-        (view) => (found = view),
-        () => {},
-      );
+      source.read().catch(() => {});
     }
-    return found;
+    return source?.latest();
   };
 }
 
@@ -47,7 +43,7 @@ function whyUnchecked(feed: FeedState, namespace: string): string | undefined {
 export function showProblems(
   record: ClusterRecord,
   feed: FeedState,
-  replicas: ReplicaSource | undefined,
+  replicas: KnownReplicas | undefined,
 ): Handler<'problems'> {
   const ownState = replicaWatch(replicas);
   const finder = new ProblemFinder(record, feed.knows);

@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 import { withoutMarks } from '../../api/meta/large-integer.ts';
-import { systemClock } from '../../base/clock.ts';
+import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ApiError } from '../../client/types.ts';
 import type { FromPage, FromProxy, TopicName, Welcome } from '../model/messages.ts';
@@ -46,9 +46,7 @@ export class Tab {
   }
 
   async #drained(signal: AbortSignal): Promise<void> {
-    while (this.#socket.bufferedAmount > unreadBytesMax && !signal.aborted) {
-      await new Promise<void>((resolve) => void systemClock.after(drainCheckMs, resolve));
-    }
+    while (this.#socket.bufferedAmount > unreadBytesMax && !signal.aborted) await sleep(drainCheckMs);
   }
 
   #receive(data: Buffer, isBinary: boolean): void {

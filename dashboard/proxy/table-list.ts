@@ -62,30 +62,17 @@ export interface TableSource {
  */
 export class TableList implements Follower<ApiTable>, TableSource {
   readonly #changed: () => void;
-  #rows = new Map<string, TableRow>();
+  rows = new Map<string, TableRow>();
   /** the rows of a relist, which replace the current rows once the relist is complete */
-  #next = this.#rows;
-  #columns: readonly TableColumn[] = [];
+  #next = this.rows;
+  columns: readonly TableColumn[] = [];
   #ageColumn = -1;
-  #isComplete = false;
-  #isCut = false;
+  isComplete = false;
+  isCut = false;
 
   /** `changed` is called after every change, so it must be cheap, like setting a flag. */
   constructor(changed: () => void) {
     this.#changed = changed;
-  }
-
-  get rows(): ReadonlyMap<string, TableRow> {
-    return this.#rows;
-  }
-  get columns(): readonly TableColumn[] {
-    return this.#columns;
-  }
-  get isComplete(): boolean {
-    return this.#isComplete;
-  }
-  get isCut(): boolean {
-    return this.#isCut;
   }
 
   /** Lists and watches until `signal` aborts. Rejects if the server refuses the list. */
@@ -95,53 +82,51 @@ export class TableList implements Follower<ApiTable>, TableSource {
       await followList(resource, filter, this, signal);
     } catch (error) {
       // if listing is now forbidden as well as watching, throw the list's error, which makes the page retry
-      if (this.#isComplete && isForbidden(error)) await resource.list({ ...filter, limit: 1, signal });
+      if (this.isComplete && isForbidden(error)) await resource.list({ ...filter, limit: 1, signal });
       throw error;
     }
   }
 
   begin(): void {
     this.#next = new Map();
-    if (!this.#isComplete) this.#rows = this.#next;
+    if (!this.isComplete) this.rows = this.#next;
   }
 
   page(body: ApiTable): boolean {
     // a relist may have other columns, if the CRD has changed
-    if (body.columnDefinitions?.length) this.#columns = [];
+    if (body.columnDefinitions?.length) this.columns = [];
     this.#add(this.#next, body);
-    this.#isCut = this.#next.size >= rowsMax;
+    this.isCut = this.#next.size >= rowsMax;
     this.#changed();
-    return !this.#isCut;
+    return !this.isCut;
   }
 
   complete(): void {
-    this.#rows = this.#next;
-    this.#isComplete = true;
+    this.rows = this.#next;
+    this.isComplete = true;
     this.#changed();
   }
 
   event(type: string, object: ApiTable): void {
-    if (type === 'DELETED') this.#rows.delete((object.rows?.[0]?.object?.metadata ?? object.metadata)?.uid ?? '');
-    else this.#add(this.#rows, object.rows === undefined ? { items: [object] } : object);
+    if (type === 'DELETED') this.rows.delete((object.rows?.[0]?.object?.metadata ?? object.metadata)?.uid ?? '');
+    else this.#add(this.rows, object.rows === undefined ? { items: [object] } : object);
     this.#changed();
   }
 
   #add(rows: Map<string, TableRow>, table: ApiTable): void {
     const definitions = table.rows === undefined ? plainColumns : (table.columnDefinitions ?? []);
-    if (this.#columns.length === 0 && definitions.length > 0) this.#readColumns(definitions);
+    if (this.columns.length === 0 && definitions.length > 0) this.#readColumns(definitions);
     const plain = table.items?.map(({ metadata }) => ({ cells: [metadata?.name ?? '', ''], object: { metadata } }));
     for (const { cells, object } of table.rows ?? plain ?? []) {
       const { uid, name = '', namespace = '', creationTimestamp = null } = object?.metadata ?? {};
       const id = uid ?? `${namespace}/${name}`;
-      const known = cells.map((cell, i) =>
-        i === this.#ageColumn ? creationTimestamp : cellOf(cell, this.#columns[i]),
-      );
+      const known = cells.map((cell, i) => (i === this.#ageColumn ? creationTimestamp : cellOf(cell, this.columns[i])));
       rows.set(id, { uid: id, namespace, name, cells: known });
     }
   }
 
   #readColumns(definitions: NonNullable<ApiTable['columnDefinitions']>): void {
-    this.#columns = definitions.map(({ name, type, description = '', priority = 0 }) => ({
+    this.columns = definitions.map(({ name, type, description = '', priority = 0 }) => ({
       name,
       description,
       type:
@@ -149,6 +134,6 @@ export class TableList implements Follower<ApiTable>, TableSource {
       isWide: priority > 0,
     }));
     // the page computes the Age column itself, because the server's formatted age would soon be stale
-    this.#ageColumn = this.#columns.findIndex(({ name, type }) => name === 'Age' && type === 'time');
+    this.#ageColumn = this.columns.findIndex(({ name, type }) => name === 'Age' && type === 'time');
   }
 }

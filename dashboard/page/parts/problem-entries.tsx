@@ -6,7 +6,7 @@ import { kindNamed } from '../kinds.ts';
 import { Age } from './age.tsx';
 import { Mark } from './mark.tsx';
 
-/** Shows the cause of a problem. The caller supplies it, because the first page loads its code lazily. */
+/** Shows the cause of a problem. The caller supplies this component, so that the first page can load it lazily. */
 type Cause = ComponentType<{ problem: Problem }>;
 
 function Entry({

@@ -9,7 +9,7 @@ import { problems } from '../problems.ts';
 
 const EvidenceOf = later(async () => (await import('../later-views.ts')).EvidenceOf);
 
-/** Returns the text beside the title. It reports no object as healthy before the proxy has checked it. */
+/** Returns the text beside the title. The text calls objects healthy only after the proxy has checked them. */
 const summary = ({ problems: all, isReady, pods, objects, unchecked }: ProblemList): string => {
   if (unchecked !== undefined) return 'The pods cannot be checked';
   const problems = all.filter(isFault);

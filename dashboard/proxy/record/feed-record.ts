@@ -146,8 +146,8 @@ export class RecordFeed implements FeedState {
   readonly #feeds = new Map<string, KindFeed>();
   /** kinds that the user may not see at all, or that the server does not list, each with the server's message */
   readonly #refused = new Map<string, string>();
-  #isReady = false;
-  #hasPast = false;
+  isReady = false;
+  hasPast = false;
   #cancelPodsRetry = (): void => {};
 
   /** `pause` is awaited between batches of objects, so that a long list does not block other work. */
@@ -158,12 +158,6 @@ export class RecordFeed implements FeedState {
     this.namespace = namespace;
   }
 
-  get isReady(): boolean {
-    return this.#isReady;
-  }
-  get hasPast(): boolean {
-    return this.#hasPast;
-  }
   get pods(): number {
     return this.#feeds.get('pods')?.total ?? 0;
   }
@@ -191,10 +185,10 @@ export class RecordFeed implements FeedState {
       if (signal.aborted) return;
       const all = Promise.all(kinds.map((kind) => this.#follow(kind)));
       await Promise.race([all, sleep(slowKindMs, systemClock, signal).catch(() => {})]);
-      this.#isReady ||= first.length > 0 && first.every(({ id }) => this.#running.has(id) || this.#refused.has(id));
+      this.isReady ||= first.length > 0 && first.every(({ id }) => this.#running.has(id) || this.#refused.has(id));
       this.#record.notify();
       await all;
-      if (!this.#hasPast && kinds.length > 0) await this.#readPast(kinds, signal);
+      if (!this.hasPast && kinds.length > 0) await this.#readPast(kinds, signal);
       const ids = new Set(kinds.map(({ id }) => id));
       if (ids.size > 0) for (const [id, controller] of this.#running) if (!ids.has(id)) controller.abort();
       await this.#definitionsChanged.wait(ids.size === 0 ? discoveryPauseMs : refusedRetryMs);
@@ -217,7 +211,7 @@ export class RecordFeed implements FeedState {
     };
     // if a kind's history cannot be read, its record starts at the present
     if (from > 0) await Promise.allSettled(kinds.map(read));
-    this.#hasPast = true;
+    this.hasPast = true;
     this.#record.notify();
     releaseMemoryLater(signal);
   }
@@ -242,7 +236,7 @@ export class RecordFeed implements FeedState {
     });
   }
 
-  /** The page can check nothing without pods, so retry their list soon. If it works, retry the other kinds too. */
+  /** The page can check nothing without pods, so list them again soon. On success, retry the other kinds too. */
   #retryPods(kind: KindInfo): void {
     this.#cancelPodsRetry();
     if (this.#feeds.get(kind.id)?.isListed) return; // only the watch is refused
