@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { Test } from 'tap';
+import { createCa } from '../../base/crypto/certificate.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
@@ -166,9 +167,9 @@ void t.test("each backup uses the local cluster's current replicas, and fails on
   mkdirSync(dataDir);
   const { pkiDir } = saveState(config);
   mkdirSync(pkiDir);
-  for (const name of ['etcd-ca.crt', 'apiserver-etcd-client.crt', 'apiserver-etcd-client.key']) {
-    writeFileSync(join(pkiDir, name), '-----END PEM-----');
-  }
+  const { cert, key } = await createCa('test', 1);
+  const files = { 'etcd-ca.crt': cert, 'apiserver-etcd-client.crt': cert, 'apiserver-etcd-client.key': key };
+  for (const [name, pem] of Object.entries(files)) writeFileSync(join(pkiDir, name), pem);
   const address = storeAddress({}, dataDir);
   const { replicas } = saveState({ ...config, replicas: 3 });
   t.strictSame(
