@@ -176,6 +176,7 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
     await b.ok('kuorum kill link && kuorum start link');
     a.changeAddress('198.51.100.21');
     t.match(await a.until(get('a', 'b:8080/cgi-bin/me'), /\d/), /^10\./);
+    await d.until('kuorum leave --dry-run', /nothing was changed/i); // d may learn a's new address later than b
     await d.ok('kuorum leave --yes');
     t.match(await a.ok('kuorum machine remove c --dry-run'), /lose the volume of default\/data$/m);
     t.match(await c.ok('kuorum leave --dry-run'), /lose the volume of default\/data$/m);
