@@ -8,7 +8,7 @@ import { trialVariable, type RefusedRules, type TrialReport } from '../../node/n
 import { IptablesServices } from '../../node/proxy/iptables/iptables-services.ts';
 import { KernelServices, type ServiceBackend } from '../../node/proxy/kernel-services.ts';
 import { hasIptables, hasNft, runNft } from '../../node/proxy/nftables/nft.ts';
-import { isInitialUserNamespace, ownIds } from '../../node/runtime/id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../../base/system/id-ranges.ts';
 import { Cgroups } from '../../node/runtime/oci/cgroups.ts';
 import { findOciRuntime } from '../../node/runtime/oci/find-oci-runtime.ts';
 import { makeRoot } from '../../node/runtime/oci/root-file-system.ts';

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { idCount, idRangesIn, isInitialUserNamespace } from '../../base/system/id-ranges.ts';
 import { idsAsRoot, asRootMethods } from '../namespaces/as-root-of-user.ts';
 import type { LayerRules } from './layer-entries.ts';
 
@@ -18,15 +19,10 @@ export function rightsOf(
   uid = process.getuid?.() ?? -1,
   uidMap = readFileSync('/proc/self/uid_map', 'utf8'),
 ): UnpackRights {
-  const ranges = uidMap
-    .trim()
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/).map(Number));
-  const mapped = ranges.reduce((sum, [, , count = 0]) => sum + count, 0);
-  const isInitialNamespace = ranges.length === 1 && ranges[0]?.[1] === 0 && mapped === 2 ** 32 - 1;
+  const ranges = idRangesIn(uidMap);
   return {
-    keepsOwnership: uid === 0 && mapped >= mappedIdsMin,
-    overlayAttributes: uid === 0 && isInitialNamespace ? 'trusted' : 'user',
+    keepsOwnership: uid === 0 && idCount(ranges) >= mappedIdsMin,
+    overlayAttributes: uid === 0 && isInitialUserNamespace(ranges) ? 'trusted' : 'user',
   };
 }
 

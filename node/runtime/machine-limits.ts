@@ -3,7 +3,7 @@ import { hostHasAppArmor } from '../../base/system/apparmor.ts';
 import { readTextOrEmpty } from '../../base/system/read-or-empty.ts';
 import { capabilitiesIn } from './bundle/capabilities.ts';
 import type { MachineLimits } from './bundle/container-spec.ts';
-import { isInitialUserNamespace, ownIds } from './id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../../base/system/id-ranges.ts';
 
 /** Reads the privileges and kernel features that this process has. Its containers cannot get more than these. */
 export async function machineLimits(): Promise<MachineLimits> {

@@ -5,7 +5,7 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { namespaceMode, type IdMapping, type UserNamespace } from '../../cri/types.ts';
 import { shiftOwners } from '../../runtime/oci/shift-owners.ts';
-import { ownIds } from '../../runtime/id-ranges.ts';
+import { ownIds } from '../../../base/system/id-ranges.ts';
 import { howToGetIds, idsPerPod, podRanges, type ExistingIds } from '../../runtime/pod/pod-users.ts';
 import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
 import { volumeFolderOf } from '../volume-paths.ts';

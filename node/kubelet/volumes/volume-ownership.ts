@@ -2,7 +2,7 @@ import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { idCount, ownIds } from '../../runtime/id-ranges.ts';
+import { idCount, ownIds } from '../../../base/system/id-ranges.ts';
 
 export const setGroupId = 0o2000;
 const execute = 0o110;

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path/posix';
 import type { ContainerConfig, IdMapping, Mount } from '../../cri/types.ts';
-import { hasId, type IdRange } from '../id-ranges.ts';
+import { hasId, type IdRange } from '../../../base/system/id-ranges.ts';
 import type { OciIdMapping, OciMount } from './spec.ts';
 
 /** Files and folders of the pod that all its containers share. */

@@ -3,7 +3,7 @@ import type { ContainerConfig, LinuxContainerSecurityContext, SecurityProfile } 
 import { capabilitiesFor } from './capabilities.ts';
 import { containerMounts, hasTtyGroup, rootPropagation, type PodFiles } from './container-mounts.ts';
 import { containerResources } from './container-resources.ts';
-import { isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
+import { isInitialUserNamespace, type IdRange } from '../../../base/system/id-ranges.ts';
 import { inUserNamespace, type PodIds } from './pod-ids.ts';
 import type { ContainerDevices } from './host-devices.ts';
 import { defaultSeccompProfile } from './seccomp-profile.ts';

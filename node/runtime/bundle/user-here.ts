@@ -1,4 +1,4 @@
-import { hasId, idCount, type IdRange } from '../id-ranges.ts';
+import { hasId, idCount, type IdRange } from '../../../base/system/id-ranges.ts';
 import type { OciUser } from './spec.ts';
 
 export interface AvailableUser {

@@ -1,5 +1,5 @@
 import type { Mount } from '../../cri/types.ts';
-import { isInitialUserNamespace } from '../id-ranges.ts';
+import { isInitialUserNamespace } from '../../../base/system/id-ranges.ts';
 import type { ExistingIds } from '../pod/pod-users.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';

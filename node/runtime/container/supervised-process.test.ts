@@ -8,7 +8,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
-import { isInitialUserNamespace, ownIds } from '../id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../../../base/system/id-ranges.ts';
 import { busyboxLayer, ociMissing } from '../testing/busybox.ts';
 import { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';

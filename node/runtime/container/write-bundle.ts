@@ -9,7 +9,7 @@ import { textInRoot } from '../bundle/path-in-root.ts';
 import { processUser } from '../bundle/process-user.ts';
 import type { OciResources, OciSeccomp, OciSpec, OciUser } from '../bundle/spec.ts';
 import { availableUser } from '../bundle/user-here.ts';
-import { isInitialUserNamespace } from '../id-ranges.ts';
+import { isInitialUserNamespace } from '../../../base/system/id-ranges.ts';
 import { machineFiles } from '../../images/hello/machine-files.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { isInitialUserNamespace, ownIds } from '../id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../../../base/system/id-ranges.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { makeRoot, unmountRoot } from './root-file-system.ts';
 

@@ -3,7 +3,7 @@ import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { sysctlNamespace } from '../../../base/system/sysctl-namespace.ts';
-import { ownIds, type IdRange } from '../id-ranges.ts';
+import { ownIds, type IdRange } from '../../../base/system/id-ranges.ts';
 import { runProgram } from '../run-program.ts';
 import { makeOwnedNamespaces, type PodNamespace } from './user-namespace.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';

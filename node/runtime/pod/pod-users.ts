@@ -1,6 +1,6 @@
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import { userNameIn } from '../../../base/system/user-name.ts';
-import { idCount, isInitialUserNamespace, type IdRange } from '../id-ranges.ts';
+import { idCount, isInitialUserNamespace, type IdRange } from '../../../base/system/id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
 
 /** Users and groups that exist in a user namespace. */

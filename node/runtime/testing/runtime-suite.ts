@@ -4,7 +4,7 @@ import type { Test } from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerEventType, containerState, namespaceMode, sandboxState } from '../../cri/types.ts';
 import type { ContainerEvent, LinuxContainerSecurityContext } from '../../cri/types.ts';
-import { hasId, ownIds } from '../id-ranges.ts';
+import { hasId, ownIds } from '../../../base/system/id-ranges.ts';
 import { idsPerPod, podRanges } from '../pod/pod-users.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from './runtime.ts';
 
