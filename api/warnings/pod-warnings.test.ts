@@ -42,7 +42,7 @@ void t.test('conflicting ports are reported in the order of the ports', (t) => {
 });
 
 void t.test('an unknown or invalid setting in kuorum.dev/simulate causes a warning', (t) => {
-  const key = 'kuorum.dev/simulate.web';
+  const key = 'kuorum.dev/simulate';
   const warningsOf = (text: string) => podWarnings({ annotations: { [key]: text } }, { containers: [] }, '');
   const valid =
     'exit=1 after=2s term=ignore stop-after=3s start=fail pull=fail ready=false started=true live=false cpu=1m..9m memory=64Mi every=10m';
@@ -51,6 +51,17 @@ void t.test('an unknown or invalid setting in kuorum.dev/simulate causes a warni
     t.strictSame(warningsOf(`x${setting}`), [`metadata.annotations[${key}]: unknown setting "x${setting}"`]);
     t.strictSame(warningsOf(`${setting}x`), [`metadata.annotations[${key}]: invalid value in "${setting}x"`]);
   }
+  t.end();
+});
+
+void t.test("a container's annotation gets the same warnings, and one for pull=fail", (t) => {
+  const key = 'kuorum.dev/simulate.web';
+  const warningsOf = (text: string) => podWarnings({ annotations: { [key]: text } }, { containers: [] }, '');
+  t.strictSame(warningsOf('exit=1'), []);
+  t.strictSame(warningsOf('exit=x'), [`metadata.annotations[${key}]: invalid value in "exit=x"`]);
+  t.strictSame(warningsOf('exit=1 pull=fail'), [
+    `metadata.annotations[${key}]: most nodes ignore pull=fail for one container; set it in kuorum.dev/simulate`,
+  ]);
   t.end();
 });
 

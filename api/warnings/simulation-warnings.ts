@@ -43,7 +43,10 @@ export const simulationWarnings = (annotations: Readonly<Record<string, string>>
   Object.entries(annotations).flatMap(([key, text]) => {
     if (key === loadAnnotation)
       return [`${path}[${key}]: has no effect on a pod; annotate its owner, such as the Deployment`];
-    const isSimulation = key === simulateAnnotation || key.startsWith(`${simulateAnnotation}.`);
+    const isOfContainer = key.startsWith(`${simulateAnnotation}.`);
+    if (isOfContainer && wordsIn(text).includes('pull=fail'))
+      return [`${path}[${key}]: most nodes ignore pull=fail for one container; set it in ${simulateAnnotation}`];
+    const isSimulation = key === simulateAnnotation || isOfContainer;
     // `true` asks for a simulation without settings
     return isSimulation && text !== 'true' ? mistakeIn(text, simulateChecks, `${path}[${key}]`) : [];
   });
