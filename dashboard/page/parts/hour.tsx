@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counted.ts';
 import type { Minute } from '../../../diagnosis/model/changes.ts';
 import { clockText } from '../clock-text.ts';
 import { changeQuery, moment } from '../route.ts';
@@ -17,7 +18,7 @@ export function Hour({ minutes }: { minutes: readonly Minute[] }) {
           const end = new Date(Date.parse(at) + 59_999).toISOString();
           const time = clockText(at).slice(0, 5);
           const isShown = moment.value !== '' && minuteOf(moment.value) === minuteOf(at);
-          const label = `${time}: ${intended} changes, ${others} by the cluster itself`;
+          const label = `${time}: ${counted(intended, 'change')}, ${others} by the cluster itself`;
           return (
             <button
               key={at}

@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counted.ts';
 import { countText } from '../../model/count-text.ts';
 import type { ObjectRequest, ObjectView as View } from '../../model/object-view.ts';
 import { levelOfWord } from '../../../diagnosis/model/state-words.ts';
@@ -56,7 +57,7 @@ const Containers = ({ view: { containers } }: { view: View }) => (
           </th>
           <td>{state}</td>
           <td>{image}</td>
-          <td>{restarts > 0 && `${restarts} restarts`}</td>
+          <td>{restarts > 0 && counted(restarts, 'restart')}</td>
         </tr>
       ))}
     </tbody>

@@ -1,4 +1,5 @@
 import { useSignal } from '@preact/signals';
+import { counted } from '../../../base/text/counted.ts';
 import { failuresLeft } from '../../../diagnosis/model/replicas.ts';
 import type {
   Election,
@@ -84,7 +85,7 @@ const ReplicaTable = ({ view: { replicas, actions } }: { view: Replicas }) => (
           <td>{replica.role || '–'}</td>
           <td data-label="Term">{replica.term ?? '–'}</td>
           <td data-label="Behind by">
-            {replica.lag === null ? '–' : replica.lag === 0 ? 'nothing' : `${replica.lag} writes`}
+            {replica.lag === null ? '–' : replica.lag === 0 ? 'nothing' : counted(replica.lag, 'write')}
           </td>
           <td data-label="Memory">{mebibytes(replica.memoryBytes)}</td>
           <td data-label="Store">{mebibytes(replica.storeBytes)}</td>
