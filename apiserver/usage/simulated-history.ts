@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../api/pods/containers.ts';
 import { simulatedUse, type Use } from '../../api/pods/simulated-use.ts';
 import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
@@ -97,7 +98,7 @@ export class SimulatedHistory {
       if (slices.isOver) await slices.next();
       const starts = startsOf(pod);
       const share = await loads.historyOf(pod);
-      for (const container of [...pod.spec.containers, ...(pod.spec.initContainers ?? [])]) {
+      for (const container of mainAndInit(pod.spec)) {
         const startMs = starts.get(container.name);
         if (startMs === undefined) continue;
         const uses = usesOf(pod, container, startMs, times, share);

@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../api/pods/containers.ts';
 import { simulatedUse } from '../../api/pods/simulated-use.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -105,7 +106,7 @@ export class UsageReader {
       if (slices.isOver) await slices.next();
       const share = await loads.shareOf(pod);
       const names = new Set(runningIn(pod).map(({ name }) => name));
-      return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]
+      return mainAndInit(pod.spec)
         .filter(({ name }) => names.has(name))
         .map((container) => {
           const { nanoCores, bytes } = simulatedUse(pod, container, nowMs, share);

@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../api/pods/containers.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { ifFound, messageOf } from '../../client/api-errors.ts';
 import { pods } from '../../client/resources.ts';
@@ -71,10 +72,8 @@ const onNodes =
     return { detail, heal };
   };
 
-const containersOf = ({ status }: Pod): string[] =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
-    ({ containerID = '' }) => /\/\/(\w+)$/.exec(containerID)?.[1] ?? [],
-  );
+const containersOf = (pod: Pod): string[] =>
+  allContainerStatuses(pod).flatMap(({ containerID = '' }) => /\/\/(\w+)$/.exec(containerID)?.[1] ?? []);
 
 export const pausePods = onNodes('SIGSTOP to all processes', async (pod, node) => {
   // signal twice, because the first round may miss a child process that is forked at that moment

@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../api/pods/containers.ts';
 import { isReady, conditionOf } from '../../api/meta/conditions.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import type { DaemonSet, Deployment } from '../../api/types/apps-v1.ts';
@@ -20,7 +21,7 @@ const workloads = { deployment: deployments, statefulset: statefulSets, daemonse
 const counts = (pod: Pod): boolean => isReady(pod) && pod.metadata?.deletionTimestamp === undefined;
 
 function stateOf({ metadata, spec, status }: Pod): string {
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const containers = allContainerStatuses({ status });
   const waiting = containers.map(({ state }) => state?.waiting?.reason).find(Boolean);
   const unscheduled = conditionOf({ status }, 'PodScheduled')?.message;
   const state = waiting ?? unscheduled ?? (status?.phase === 'Running' ? 'running, but not ready' : status?.phase);

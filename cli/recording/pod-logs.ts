@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { allContainerStatuses } from '../../api/pods/containers.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
@@ -33,7 +34,7 @@ const hasRun = ({ state, lastState }: ContainerStatus): boolean =>
 /** Lists the logs to fetch: one for each container that has run, plus the previous log if it has restarted. */
 export function logsOf({ metadata, status }: Pod): WantedLog[] {
   const { namespace = '', name = '' } = metadata ?? {};
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const containers = allContainerStatuses({ status });
   return containers.filter(hasRun).flatMap(({ name: container, lastState }) =>
     (lastState?.terminated === undefined ? [false] : [false, true]).map((isPrevious) => {
       const query = new URLSearchParams({ container, timestamps: 'true', previous: String(isPrevious), tailLines });

@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../api/pods/containers.ts';
 import { expectServerName } from '../../base/net/server-name.ts';
 import { decodeShape, type Decoded, type Shape } from '../../base/json-shape.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -64,7 +65,7 @@ export class Extender {
 
   isFor({ spec }: Pod): boolean {
     if (this.#managed.size === 0) return true;
-    return [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ resources }) =>
+    return mainAndInit(spec).some(({ resources }) =>
       Object.keys({ ...resources?.requests, ...resources?.limits }).some((name) => this.#managed.has(name)),
     );
   }

@@ -1,3 +1,4 @@
+import { allContainers } from '../../api/pods/containers.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
@@ -63,8 +64,7 @@ class LogReader {
     this.#failures.delete('');
     for (const recorded of current) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
-      const containers = [...(pod?.spec?.initContainers ?? []), ...(pod?.spec?.containers ?? [])];
-      for (const { name: container } of containers) {
+      for (const { name: container } of allContainers(pod ?? {})) {
         const id = `${recorded.link.uid} ${container}`;
         if (this.#reading.has(id)) continue;
         if (this.#reading.size >= sourcesMax) {

@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../../api/pods/containers.ts';
 import type { Pod, Toleration } from '../../../api/types/core-v1.ts';
 import { isFor } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
@@ -16,7 +17,7 @@ export const extendedResourceToleration: AdmissionPlugin = {
     if (request.operation === 'DELETE' || request.subresource !== '' || !isFor(request, '', 'pods')) return;
     const { spec } = request.object as unknown as Pod;
     if (spec === undefined) return;
-    const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
+    const containers = mainAndInit(spec);
     const names = new Set(containers.flatMap(({ resources }) => Object.keys(resources?.requests ?? {})));
     for (const key of [...names].filter(isExtended).sort()) {
       const own: Toleration = { key, operator: 'Exists', effect: 'NoSchedule' };

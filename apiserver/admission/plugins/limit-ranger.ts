@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../../api/pods/containers.ts';
 import { aggregateMessages } from '../../../api/meta/field-error.ts';
 import { formatQuantity, millisOf, unitsOf, zeroQuantity, type Quantity } from '../../../api/meta/quantity.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
@@ -90,7 +91,7 @@ const limitProblems = (item: LimitRangeItem, amounts: Amounts): string[] => [
 
 /** Returns all violations of a LimitRange by a pod. */
 function podProblems({ spec }: LimitRange, pod: Pod): string[] {
-  const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const containers = mainAndInit(pod.spec);
   return (spec?.limits ?? []).flatMap((item) => {
     if (item.type === 'Container') {
       return containers.flatMap(({ resources }) =>

@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../../api/pods/containers.ts';
 import { sleep, systemClock, type Clock } from '../../../base/clock.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { podReferences } from '../../../api/pods/pod-references.ts';
@@ -46,7 +47,7 @@ function mountToken({ spec }: Pod): void {
   const existing = spec.volumes?.find((volume) => volume.name.startsWith(volumePrefix));
   const name = existing?.name ?? volumePrefix + nameSuffix(suffixLength);
   let isNeeded = false;
-  for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])]) {
+  for (const container of mainAndInit(spec)) {
     if (container.volumeMounts?.some((mount) => mount.mountPath === mountPath)) continue;
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }];
     isNeeded = true;

@@ -1,3 +1,4 @@
+import { allContainerStatuses } from '../../../api/pods/containers.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { simulateAnnotation } from '../../../api/pods/simulation.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -9,7 +10,7 @@ function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
   const isScripted = Object.keys(metadata?.annotations ?? {}).some((key) => key.startsWith(simulateAnnotation));
   const failed = status.conditions?.filter((condition) => condition.status !== 'True') ?? [];
   if (isScripted || isReady({ status }) || status.phase === 'Succeeded' || spec?.schedulingGates) return undefined;
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const containers = allContainerStatuses({ status });
   const reasons = [...containers.map(({ state }) => state?.waiting), ...failed];
   return `is not ready: ${reasons.find((one) => one?.message)?.message ?? status.phase}`;
 }

@@ -1,3 +1,4 @@
+import { mainAndInit } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { scoreMax, type NodeInfo, type ScorePlugin } from '../framework.ts';
 
@@ -15,8 +16,7 @@ const tagged = (image: string): string => (image.lastIndexOf(':') > image.lastIn
 const sizeOn = ({ node }: NodeInfo, image: string): number | undefined =>
   node.status?.images?.find(({ names }) => names?.includes(image))?.sizeBytes;
 
-const imagesOf = ({ spec }: Pod): string[] =>
-  [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => tagged(image ?? ''));
+const imagesOf = ({ spec }: Pod): string[] => mainAndInit(spec).map(({ image }) => tagged(image ?? ''));
 
 /** Prefers nodes that have the pod's images. Rare images count less, so that their few nodes do not get all pods. */
 export const imageLocality: ScorePlugin<State> = {

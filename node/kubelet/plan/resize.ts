@@ -1,5 +1,5 @@
 /** Changes the resources of running containers: https://kep.k8s.io/1287 */
-import { allContainerStatuses } from '../../../api/pods/containers.ts';
+import { allContainerStatuses, mainAndInit } from '../../../api/pods/containers.ts';
 import { amountOf, podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type {
@@ -143,7 +143,7 @@ export async function memoryInUse(
   observed: ObservedPod,
   cri: CriClient,
 ): Promise<ResizePending | undefined> {
-  for (const container of [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])]) {
+  for (const container of mainAndInit(input.pod.spec)) {
     const found = newestOf(observed, container.name);
     if (found === undefined || !isRunning(found) || resizeOf(input, container, found) !== 'update') continue;
     const [limit = 0, before = 0] = [

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod, Volume } from '../../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
@@ -55,7 +56,7 @@ export class DiskStats {
     const { metadata, spec } = pod;
     const time = rfc3339(clock.nowMs());
     const logs = new Map<string, FolderUsage>();
-    for (const { name } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
+    for (const { name } of allContainers(pod)) {
       logs.set(name, await folderUsage(join(files.logDir(pod), name)));
     }
     const volumes: VolumeStats[] = [];

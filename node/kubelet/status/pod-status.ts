@@ -1,6 +1,6 @@
 import { conditionOf, isConditionTrue } from '../../../api/meta/conditions.ts';
 import { quantityTexts } from '../../../api/meta/quantity-list.ts';
-import { containerNamed } from '../../../api/pods/containers.ts';
+import { containerNamed, mainAndInit } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
@@ -98,7 +98,7 @@ function podReady(pod: Pod, containers: Verdict): Verdict {
 
 /** Returns true if a running container does not have the resources that the pod asks for now. */
 const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): boolean =>
-  [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])].some((container) => {
+  mainAndInit(input.pod.spec).some((container) => {
     const found = newestOf(input.observed, container.name);
     return found !== undefined && isRunning(found) && resizeOf(input, container, found) !== undefined;
   });
@@ -108,7 +108,7 @@ function allContainersRestarting({ pod, observed }: StatusInput, phase: string):
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
   const round = currentRound(pod, observed);
-  const own = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  const own = mainAndInit(pod.spec);
   if (round === 0 || own.some(({ name }) => newestOfRound(observed, round, name))) return { status: 'False' };
   const message = 'container exited with restart policy rule';
   return { status: 'True', reason: 'RestartAllContainersStarted', message };
