@@ -95,6 +95,8 @@ void t.test('evaluate returns the same results as cel-go', async (t) => {
     ['isSemver("1.02.3") || isSemver("v1") || !isSemver("v1", true)', false],
     ['format.dns1123Label().validate("A").value().size() > 0 && !format.named("none").hasValue()', true],
     ['format.uuid().validate("01234567-89ab-cdef-0123-456789abcdef").hasValue()', false],
+    ['format.byte().validate("").value() == ["invalid base64"]', true],
+    ['format.datetime().validate("0000-01-01T00:00:00Z").hasValue()', false],
   ];
   for (const [expression, expected] of cases) t.strictSame(run(expression), expected, expression);
 });

@@ -5,6 +5,7 @@ import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-inte
 import { canonicalJson, deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';
 import { fromJson, type Json } from './json-values.ts';
+import { matchesFormat } from './schema-formats.ts';
 import {
   fieldNamed,
   type ListShape,
@@ -48,8 +49,7 @@ const textValue = (shape: ScalarShape, text: string): CelValue => {
       return moment;
     }
     case 'bytes': {
-      if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text))
-        throw bad('byte formatted string');
+      if (text !== '' && !matchesFormat('byte', text)) throw bad('byte formatted string');
       return base64ToBytes(text);
     }
     default:

@@ -45,13 +45,17 @@ const unitWords: readonly (readonly [RegExp, bigint])[] = [
   [/^(wk?$|week)/, 168n * hour],
 ];
 
-/** Parses a field with OpenAPI's format `duration`, which may also be `7d` or `1 hour 5 minutes`. */
+/** Returns the nanoseconds of each number that has a known unit, as in `7d` or `1 hour 5 minutes`. */
+export const durationParts = (text: string): bigint[] =>
+  [...text.toLowerCase().matchAll(/(?<!\d)(\d{1,19})\s*([a-z\u00b5]+)/g)].flatMap(([, count, word]) =>
+    unitWords.filter(([pattern]) => pattern.test(word!)).map(([, unit]) => BigInt(count!) * unit),
+  );
+
+/** Parses a field with OpenAPI's format `duration`: a Go duration, or else the sum of its `durationParts`. */
 export const parseSchemaDuration = (text: string): CelDuration | undefined => {
   const plain = parseDuration(text);
   if (plain !== undefined) return plain;
-  const parts = [...text.toLowerCase().matchAll(/(?<!\d)(\d{1,19})\s*([a-z\u00b5]+)/g)].flatMap(([, count, word]) =>
-    unitWords.filter(([pattern]) => pattern.test(word!)).map(([, unit]) => BigInt(count!) * unit),
-  );
+  const parts = durationParts(text);
   return parts.length === 0 ? undefined : checkedDuration(parts.reduce((sum, nanos) => sum + nanos));
 };
 

@@ -1,6 +1,6 @@
+import { effectiveFormat } from '../cel/schema-formats.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type { CustomResourceDefinition } from '../types/apiextensions-v1.ts';
-import { effectiveFormat } from './formats.ts';
 import { itemsOf, listType, schemasWithin, type SchemaProps } from './schema-props.ts';
 
 const schemasOf = ({ spec }: CustomResourceDefinition): SchemaProps[] =>

@@ -3,13 +3,13 @@
  * because ratcheting (ignoring errors in unchanged parts) needs the old value at every level.
  */
 import { isObject } from '../../base/json-object.ts';
+import { effectiveFormat, matchesFormat } from '../cel/schema-formats.ts';
 import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote, goPlain } from '../meta/go-text.ts';
 import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
-import { effectiveFormat, matchesFormat } from './formats.ts';
 import { matchesPattern } from './pattern.ts';
 import { additionalOf, childPath, intOrString, itemsOf, type SchemaProps } from './schema-props.ts';
 

@@ -6,11 +6,10 @@ import {
   nameIsDnsSubdomain,
 } from '../../meta/names.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { parseTimestamp } from '../time-text.ts';
+import { matchesFormat } from '../schema-formats.ts';
 import { opaqueType } from '../types.ts';
 import { ArrayList, CelOpaque, CelOptional, sizeOf, type CelValue } from '../values.ts';
 import { isRequestUri } from '../../meta/request-uri.ts';
-import { isDate } from '../../meta/time.ts';
 
 const formatType = opaqueType('kubernetes.NamedFormat');
 
@@ -31,9 +30,6 @@ class NamedFormat extends CelOpaque {
 }
 
 const errorUnless = (valid: boolean, why: string): string[] => (valid ? [] : [why]);
-const uuid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
-const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-
 const formats: Readonly<Record<string, NamedFormat>> = {
   dns1123Label: new NamedFormat(30, (text) => nameIsDnsLabel(text, false)),
   dns1123Subdomain: new NamedFormat(60, (text) => nameIsDnsSubdomain(text, false)),
@@ -46,10 +42,10 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   uri: new NamedFormat(1104, (text) =>
     errorUnless(isRequestUri(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
   ),
-  uuid: new NamedFormat(71, (text) => errorUnless(uuid.test(text), 'does not match the UUID format')),
-  byte: new NamedFormat(84, (text) => errorUnless(base64.test(text), 'invalid base64')),
-  date: new NamedFormat(72, (text) => errorUnless(isDate(text), 'invalid date')),
-  datetime: new NamedFormat(72, (text) => errorUnless(parseTimestamp(text) !== undefined, 'invalid datetime')),
+  uuid: new NamedFormat(71, (text) => errorUnless(matchesFormat('uuid', text), 'does not match the UUID format')),
+  byte: new NamedFormat(84, (text) => errorUnless(matchesFormat('byte', text), 'invalid base64')),
+  date: new NamedFormat(72, (text) => errorUnless(matchesFormat('date', text), 'invalid date')),
+  datetime: new NamedFormat(72, (text) => errorUnless(matchesFormat('datetime', text), 'invalid datetime')),
 };
 
 const validate = (format: CelValue, text: CelValue): CelValue => {

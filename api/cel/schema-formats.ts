@@ -1,8 +1,10 @@
-/** The OpenAPI string formats that we check in custom resources. Other formats are ignored. */
+/** The OpenAPI string formats that we check in custom resources and in CEL. Other formats are ignored. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { parseCidr, parseIp } from '../meta/ip.ts';
 import { isDns1123Label, isDns1123Subdomain } from '../meta/names.ts';
 import { isRequestUri } from '../meta/request-uri.ts';
 import { isDate } from '../meta/time.ts';
+import { durationParts } from './time-text.ts';
 
 const whole = (pattern: RegExp) => (text: string) => pattern.test(text);
 
@@ -29,7 +31,7 @@ function isDateTime(text: string): boolean {
 /** Go's durations (`1h30m`), or a number and a unit in words (`22 ns`, `3 days`). */
 const isDuration = (text: string): boolean =>
   /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$/.test(text) ||
-  /\d\s*(?:n(?:s|anos?)|\u00b5s|us|micros?|ms|millis?|s(?:ec)?|m(?:in)?|h(?:r|our)?|d(?:ay)?|w(?:k|eek)?)/i.test(text);
+  durationParts(text).length > 0;
 
 function isIsbn10(text: string): boolean {
   const digits = text.replaceAll(/[\s-]+/g, '');
@@ -64,7 +66,7 @@ function isCreditCard(text: string): boolean {
 const byte = '\\s*(?:0|[1-9]\\d?|1\\d\\d?|2[0-4]\\d|25[0-5])\\s*';
 
 /** Keyed by format name without hyphens, because `date-time` and `datetime` are the same format. */
-const checks: Readonly<Record<string, (text: string) => boolean>> = {
+const checks = lookupTable<(text: string) => boolean>({
   bsonobjectid: whole(/^[0-9a-f]{24}$/i),
   uri: isRequestUri,
   email: whole(/^(?:[^<>]*<)?(?:"[^"]+"|[^\s@<>(),;:]+)@[^\s@<>(),;:]+>?$/),
@@ -93,24 +95,18 @@ const checks: Readonly<Record<string, (text: string) => boolean>> = {
   datetime: isDateTime,
   k8sshortname: (text) => isDns1123Label(text).length === 0,
   k8slongname: (text) => isDns1123Subdomain(text).length === 0,
-};
+});
 
-const numberFormats: Readonly<Record<string, readonly string[]>> = {
-  integer: ['int32', 'int64'],
-  number: ['float', 'double'],
-};
+const numberFormats = lookupTable({ integer: ['int32', 'int64'], number: ['float', 'double'] });
 
 /** Returns `format` if we check it for values of this type, and otherwise ''. */
 export function effectiveFormat(type: string | undefined, format: string | undefined): string {
   if (format === undefined || format === '') return '';
   if (type === undefined || type === '' || type === 'string') {
-    return Object.hasOwn(checks, format.replaceAll('-', '')) ? format : '';
+    return format.replaceAll('-', '') in checks ? format : '';
   }
   return numberFormats[type]?.includes(format) ? format : '';
 }
 
-export function matchesFormat(format: string, text: string): boolean {
-  const name = format.replaceAll('-', '');
-  const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
-  return check === undefined || check(text);
-}
+export const matchesFormat = (format: string, text: string): boolean =>
+  checks[format.replaceAll('-', '')]?.(text) ?? true;

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { cpuMs } from '../../base/testing/effort.ts';
-import { effectiveFormat, matchesFormat } from './formats.ts';
+import { effectiveFormat, matchesFormat } from './schema-formats.ts';
 
 /** format → valid strings, invalid strings */
 const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> = {
@@ -10,8 +10,8 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
     ['2024-01-01', '2024-01-01T25:00:00Z'],
   ],
   duration: [
-    ['1h30m', '22 ns', '0'],
-    ['abc', ''],
+    ['1h30m', '22 ns', '0', '-.5s', '3 Days', '9999999999h'],
+    ['abc', '', '1 month', '5 miles'],
   ],
   uuid: [['123e4567-e89b-12d3-a456-426614174000'], ['123e4567']],
   ipv4: [['10.0.0.1'], ['10.0.0', '::1']],
@@ -33,7 +33,7 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
     ['http://a/b', '/a', 'http://a/b c', 'http://a?q=100% b', 'mailto:a b'],
     ['a b', 'a', 'http://a b/c', 'http://a/%', '/a\n'],
   ],
-  byte: [['YWI='], ['*']],
+  byte: [['YWI='], ['*', '']],
   isbn10: [['0321751043'], ['0321751044']],
   isbn13: [['978-0321751041'], ['978-0321751042']],
   hexcolor: [['#fff', '00FF00'], ['#ff']],
