@@ -40,3 +40,24 @@ void t.test("an invalid timestamp in an embedded object's default is a validatio
   };
   t.match(validateDefinition(definition({ properties: { template } }, [])), [{ detail: /parsing time "today"/ }]);
 });
+
+void t.test('an empty short name or category is refused', async (t) => {
+  const crd = definition({}, []);
+  const names = { ...crd.spec.names, shortNames: [''], categories: [''] };
+  t.strictSame(
+    validateDefinition({ ...crd, spec: { ...crd.spec, names } }).map(({ field }) => field),
+    ['spec.names.shortNames[0]', 'spec.names.categories[0]'],
+  );
+});
+
+void t.test('a schema that names a member of Object.prototype gets the usual errors', async (t) => {
+  const errorsOf = (a: object) => validateDefinition(definition({ properties: { a } }, []));
+  const fieldsOf = (a: object) => errorsOf(a).map(({ field }) => field);
+  t.strictSame(
+    fieldsOf({ type: 'constructor', format: 'int32', default: 1 }),
+    fieldsOf({ type: 'other', format: 'int32', default: 1 }),
+  );
+  const list = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['constructor'] };
+  const items = { type: 'object', properties: { name: { type: 'string' } } };
+  t.match(errorsOf({ ...list, items }), [{ detail: /^entries must all be names of item properties$/ }]);
+});

@@ -1,10 +1,10 @@
 import { invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label } from '../meta/names.ts';
 import type { CustomResourceDefinitionNames } from '../types/apiextensions-v1.ts';
-import { joinedMessages, kindName } from '../validation/field-checks.ts';
+import { each, joinedMessages, kindName } from '../validation/field-checks.ts';
 
-const label = (path: string, value: string | undefined): FieldError[] =>
-  value ? joinedMessages(path, value, isDns1035Label(value)) : [];
+const listed = (value: string, path: string): FieldError[] => joinedMessages(path, value, isDns1035Label(value));
+const label = (path: string, value: string | undefined): FieldError[] => (value ? listed(value, path) : []);
 
 const kindLabel = (path: string, value: string | undefined): FieldError[] => (value ? kindName(path, value) : []);
 
@@ -15,13 +15,12 @@ export function validateNames(names: CustomResourceDefinitionNames, path: string
     ...label(`${path}.singular`, names.singular),
     ...kindLabel(`${path}.kind`, names.kind),
     ...kindLabel(`${path}.listKind`, names.listKind),
-    ...(names.shortNames ?? []).flatMap((name, i) => label(`${path}.shortNames[${i}]`, name)),
+    ...each(names.shortNames, `${path}.shortNames`, listed),
   ];
   if (names.kind && names.kind === names.listKind) {
     errors.push(invalid(`${path}.listKind`, names.listKind, 'kind and listKind may not be the same'));
   }
-  errors.push(...(names.categories ?? []).flatMap((name, i) => label(`${path}.categories[${i}]`, name)));
-  return errors;
+  return [...errors, ...each(names.categories, `${path}.categories`, listed)];
 }
 
 export const requiredNames = (names: CustomResourceDefinitionNames, path: string): FieldError[] =>

@@ -11,9 +11,10 @@ import {
   mapType,
   metaFields,
   preserve,
+  propertyOf,
+  validations,
   type SchemaProps,
   type ValidationRule,
-  validations,
 } from './schema-props.ts';
 
 /** Checks the CEL rules of a schema. It runs only if the schema itself is valid. */
@@ -198,7 +199,7 @@ function keyErrors(keys: readonly string[], items: SchemaProps, path: string): F
   const errors: FieldError[] = [];
   const at = `${path}.${listMapKeys}`;
   for (const [i, key] of keys.entries()) {
-    const property = items.properties?.[key];
+    const property = propertyOf(items, key);
     if (property === undefined) {
       errors.push(invalid(at, keys, 'entries must all be names of item properties'));
     } else if (property.type === 'array' || property.type === 'object') {
@@ -214,7 +215,7 @@ function keyPresenceErrors(keys: readonly string[], items: SchemaProps, path: st
   const errors: FieldError[] = [];
   const inKeys = `this property is in ${listMapKeys}, so it`;
   for (const key of keys) {
-    const property = items.properties?.[key];
+    const property = propertyOf(items, key);
     if (property === undefined) continue;
     const at = `${path}.items.properties[${key}]`;
     if (!items.required?.includes(key) && property.default === undefined) {
