@@ -1,4 +1,5 @@
 /** Validates the pod annotations that the server interprets. Most of them have been replaced by fields. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { forbidden, invalid, type FieldError } from '../meta/field-error.ts';
 import { appArmorAnnotation } from '../pods/app-armor.ts';
 import { allContainers, containersOf } from '../pods/containers.ts';
@@ -63,10 +64,7 @@ export function validatePodAnnotations(
   return errors;
 }
 
-const annotated: Readonly<Record<string, readonly string[]>> = {
-  Unconfined: ['unconfined'],
-  RuntimeDefault: ['runtime/default', 'docker/default'],
-};
+const annotated = lookupTable({ Unconfined: ['unconfined'], RuntimeDefault: ['runtime/default', 'docker/default'] });
 
 /** If both the annotation and the field are set, they must match. */
 function validateMatch(
