@@ -204,3 +204,9 @@ void t.test('a custom kind in the group core.example.com does not get the built-
   t.hasStrict(parseObject(json), { spec: { plan: 'a' } });
   t.end();
 });
+
+void t.test('a kind that is a fraction is reported as a number', (t) => {
+  const message = messageOf(() => decodeBody(encode('{"kind":1.5}'), 'application/json', pod));
+  t.match(message, /cannot unmarshal number into Go struct field \.kind of type string/);
+  t.end();
+});

@@ -181,8 +181,8 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
     const own = Object.hasOwn(found, key) ? found[key] : '';
     if (own === null) return '';
     if (typeof own === 'string') return own;
-    const what = Array.isArray(own) ? 'array' : typeof own === 'boolean' ? 'bool' : typeof own;
-    throw new DecodeError(`json: cannot unmarshal ${what} into Go struct field .${key} of type string`);
+
+    throw new DecodeError(`json: cannot unmarshal ${goJsonType(own)} into Go struct field .${key} of type string`);
   };
   const apiVersion = text('apiVersion');
   const kind = text('kind');
