@@ -2,6 +2,8 @@
  * Compiles and runs the selectors of device requests and device classes: `device.attributes["gpu.example.com"].model ==
  * "a100"`.
  */
+import { addToGroup } from '../../base/grouped.ts';
+import { lookupTable } from '../../base/lookup-table.ts';
 import type { Device, DeviceAttribute } from '../types/resource-v1.ts';
 import { compile, evaluate, refusalText, type Program } from './cel.ts';
 import type { Environment } from './environment.ts';
@@ -11,45 +13,22 @@ import { kubernetesEnvironment } from './kubernetes-environment.ts';
 import { quantityValue } from './libraries/quantity.ts';
 import { semverValue } from './libraries/semver.ts';
 import { parseType, structType } from './types.ts';
-import { CelMap, CelObject, EntryMap, type CelValue } from './values.ts';
+import { CelMap, EntryMap, FieldsObject, type CelValue } from './values.ts';
 
 const deviceType = structType('kubernetes.DRADevice');
-const fieldTypes = {
+const fieldTypes = lookupTable({
   driver: parseType('string'),
   allowMultipleAllocations: parseType('bool'),
   attributes: parseType('map<string, map<string, dyn>>'),
   capacity: parseType('map<string, map<string, kubernetes.Quantity>>'),
-};
-type Field = keyof typeof fieldTypes;
-const isField = (name: string): name is Field => Object.hasOwn(fieldTypes, name);
+});
 
 const environment: Environment = kubernetesEnvironment
   .withBindings()
   .withStructs((name) =>
-    name === deviceType.name
-      ? { type: deviceType, field: (field) => (isField(field) ? fieldTypes[field] : undefined) }
-      : undefined,
+    name === deviceType.name ? { type: deviceType, field: (field) => fieldTypes[field] } : undefined,
   )
   .withVariables({ device: deviceType });
-
-class DeviceValue extends CelObject {
-  readonly type = deviceType;
-  readonly #fields: Readonly<Record<Field, CelValue>>;
-
-  constructor(fields: Readonly<Record<Field, CelValue>>) {
-    super();
-    this.#fields = fields;
-  }
-  get(field: string): CelValue | undefined {
-    return isField(field) ? this.#fields[field] : undefined;
-  }
-  has(field: string): boolean {
-    return isField(field);
-  }
-  fields(): Iterable<string> {
-    return Object.keys(fieldTypes);
-  }
-}
 
 /**
  * Maps each domain to its attributes or capacities.
@@ -95,20 +74,20 @@ function byDomain<T>(
   for (const [name, value] of Object.entries(named ?? {})) {
     const slash = name.indexOf('/');
     const domain = slash < 0 ? driver : name.slice(0, slash);
-    const entries = domains.get(domain) ?? [];
-    domains.set(domain, entries);
-    entries.push([name.slice(slash + 1), valueOf(value)]);
+    addToGroup(domains, domain, [name.slice(slash + 1), valueOf(value)]);
   }
   return new Domains(EntryMap.of([...domains].map(([domain, entries]) => [domain, EntryMap.of(entries)] as const)));
 }
 
-const deviceValue = (driver: string, device: Device): DeviceValue =>
-  new DeviceValue({
-    driver,
-    allowMultipleAllocations: device.allowMultipleAllocations ?? false,
-    attributes: byDomain(device.attributes, driver, attributeValue),
-    capacity: byDomain(device.capacity, driver, ({ value }) => quantityValue(value)),
-  });
+function deviceValue(driver: string, device: Device): CelValue {
+  const fields = new Map<string, CelValue>([
+    ['driver', driver],
+    ['allowMultipleAllocations', device.allowMultipleAllocations ?? false],
+    ['attributes', byDomain(device.attributes, driver, attributeValue)],
+    ['capacity', byDomain(device.capacity, driver, ({ value }) => quantityValue(value))],
+  ]);
+  return new FieldsObject(deviceType, fields);
+}
 
 /** Throws an error with Kubernetes' message if the expression fails for this device. */
 export type DeviceSelects = (driver: string, device: Device) => boolean;

@@ -1,7 +1,5 @@
 import { CelType } from './types.ts';
-import { CelDuration, CelTimestamp, CelUint, runtimeType, type CelValue } from './values.ts';
-
-const nanosPerSecond = 1_000_000_000n;
+import { CelDuration, CelTimestamp, CelUint, nanosPerSecond, runtimeType, type CelValue } from './values.ts';
 
 const offsetText = (seconds: number): string => {
   if (seconds === 0) return 'Z';

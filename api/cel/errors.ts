@@ -16,3 +16,13 @@ export class CostExceeded extends Error {
 
 export const noSuchOverload = (): EvaluationError => new EvaluationError('no such overload');
 export const noSuchKey = (key: unknown): EvaluationError => new EvaluationError(`no such key: ${String(key)}`);
+
+/** True unless `parse` throws. */
+export const parses = (parse: () => unknown): boolean => {
+  try {
+    parse();
+    return true;
+  } catch {
+    return false;
+  }
+};

@@ -3,31 +3,8 @@ import type { Library, StructDeclaration } from './environment.ts';
 import { EvaluationError } from './errors.ts';
 import { toJson } from './json-values.ts';
 import { dynType, stringType, structType, type CelType } from './types.ts';
-import { CelList, CelMap, CelObject, type CelValue } from './values.ts';
+import { CelList, CelMap, CelObject, FieldsObject, type CelValue } from './values.ts';
 import { traversal } from './libraries/costs.ts';
-
-class FieldsObject extends CelObject {
-  readonly type: CelType;
-  readonly #fields: ReadonlyMap<string, CelValue>;
-  /** the value of unset fields */
-  readonly #absent: CelValue | undefined;
-
-  constructor(type: CelType, fields: ReadonlyMap<string, CelValue>, absent?: CelValue) {
-    super();
-    this.type = type;
-    this.#fields = fields;
-    this.#absent = absent;
-  }
-  get(field: string): CelValue | undefined {
-    return this.#fields.has(field) ? this.#fields.get(field) : this.#absent;
-  }
-  has(field: string): boolean {
-    return this.#fields.has(field);
-  }
-  fields(): Iterable<string> {
-    return this.#fields.keys();
-  }
-}
 
 export const objectType = structType('Object');
 export const jsonPatchType = structType('JSONPatch');

@@ -1,25 +1,20 @@
 /** RE2 regular expressions, which match in linear time, so that no pattern can block a server. */
+import { memoized } from '../../base/memoized.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { RE2JS } from 're2js';
 import { EvaluationError } from './errors.ts';
 
 /** The size of the cache of compiled patterns. */
 const compiledMax = 256;
-const compiled = new Map<string, RE2JS>();
 
 /** Compiles a pattern. If it is invalid, throws an error with the same message as Go. */
-export const compilePattern = (pattern: string): RE2JS => {
-  const known = compiled.get(pattern);
-  if (known !== undefined) return known;
+export const compilePattern = memoized(compiledMax, (pattern: string): RE2JS => {
   try {
-    const fresh = RE2JS.compile(pattern);
-    if (compiled.size >= compiledMax) compiled.delete(compiled.keys().next().value!);
-    compiled.set(pattern, fresh);
-    return fresh;
+    return RE2JS.compile(pattern);
   } catch (error) {
     throw new EvaluationError(messageOf(error));
   }
-};
+});
 
 /** True if the pattern matches anywhere in the text. */
 export const testPattern = (pattern: string, text: string): boolean => compilePattern(pattern).matcher(text).find();

@@ -1,8 +1,6 @@
 import { checkedDuration, checkedTimestamp } from './libraries/arithmetic.ts';
 import { EvaluationError } from './errors.ts';
-import type { CelDuration, CelTimestamp } from './values.ts';
-
-const nanosPerSecond = 1_000_000_000n;
+import { nanosPerSecond, type CelDuration, type CelTimestamp } from './values.ts';
 
 const units: Readonly<Record<string, bigint>> = {
   ns: 1n,

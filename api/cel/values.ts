@@ -19,6 +19,7 @@ import {
 export const intMax = 2n ** 63n - 1n;
 export const intMin = -(2n ** 63n);
 export const uintMax = 2n ** 64n - 1n;
+export const nanosPerSecond = 1_000_000_000n;
 
 /** An unsigned integer. Signed integers are plain bigints, and doubles are plain numbers. */
 export class CelUint {
@@ -56,8 +57,9 @@ export class CelOptional {
   private constructor(value: CelValue | undefined) {
     this.value = value;
   }
-  static of(value: CelValue): CelOptional {
-    return new CelOptional(value);
+  /** returns `none` for undefined */
+  static of(value: CelValue | undefined): CelOptional {
+    return value === undefined ? CelOptional.none : new CelOptional(value);
   }
 }
 
@@ -182,6 +184,29 @@ export abstract class CelObject {
   /** true if the field is set */
   abstract has(field: string): boolean;
   abstract fields(): Iterable<string>;
+}
+
+export class FieldsObject extends CelObject {
+  readonly type: CelType;
+  readonly #fields: ReadonlyMap<string, CelValue>;
+  /** the value of unset fields */
+  readonly #absent: CelValue | undefined;
+
+  constructor(type: CelType, fields: ReadonlyMap<string, CelValue>, absent?: CelValue) {
+    super();
+    this.type = type;
+    this.#fields = fields;
+    this.#absent = absent;
+  }
+  get(field: string): CelValue | undefined {
+    return this.#fields.has(field) ? this.#fields.get(field) : this.#absent;
+  }
+  has(field: string): boolean {
+    return this.#fields.has(field);
+  }
+  fields(): Iterable<string> {
+    return this.#fields.keys();
+  }
 }
 
 /** A value of an extension library: a quantity, URL, address or authorizer. */

@@ -2,6 +2,7 @@
  * Estimates the cost and the result size of a call from the sizes of its arguments.
  * The numbers are Kubernetes' and cel-go's: they determine which validation rules a CRD may have.
  */
+import { listCost, regexFactor, structCost, traversalFactor } from '../libraries/costs.ts';
 import type { Expr } from '../syntax/ast.ts';
 import type { Overload } from '../environment.ts';
 import { uint64Limit, exactly, nothing, one, productOf, scaled, sumOf, type Range } from '../range.ts';
@@ -29,10 +30,6 @@ export interface CallEstimate {
 
 type Estimator = (site: CallSite) => CallEstimate | undefined;
 
-const traversalFactor = 0.1;
-const regexFactor = 0.25;
-const listCost = 10;
-const structCost = 40;
 /** the pattern length that estimates assume for every named format */
 const formatPatternMax = 128;
 const formatSizeMax = 64;

@@ -5,16 +5,13 @@
  *     self.names.all(name, name != '')     names: maxItems 20, each maxLength 5
  *     cost: 2 (self.names) + 20 × (2 (loop condition) + 1 (accumulator) + 1 (name) + 0 to 1 (!=)) + 1 (result)
  */
+import { listCost, mapCost, structCost } from '../libraries/costs.ts';
 import type { CallNode, ComprehensionNode, Expr, ListNode, MapNode, SelectNode } from '../syntax/ast.ts';
 import { estimateCall, type Operand } from './call-estimates.ts';
 import type { Checked } from './checker.ts';
 import { anySize, uint64Limit, exactly, nothing, one, productOf, sumOf, unionOf, type Range } from '../range.ts';
 import type { Shape } from '../schema-shape.ts';
 import { isOptional, stringType, type CelType } from '../types.ts';
-
-const listCost = exactly(10);
-const mapCost = exactly(30);
-const structCost = exactly(40);
 
 /** A value's location in the schema; undefined if the schema does not describe the value. */
 type SchemaLocation = { readonly shape: Shape | undefined } | undefined;
@@ -92,7 +89,7 @@ class Estimator {
       case 'map':
         return this.#map(expr);
       case 'struct':
-        return sumOf(structCost, ...expr.fields.map(({ value }) => this.cost(value)));
+        return sumOf(exactly(structCost), ...expr.fields.map(({ value }) => this.cost(value)));
       default:
         return isBinding(expr) ? this.#binding(expr) : this.#comprehension(expr);
     }
@@ -177,7 +174,7 @@ class Estimator {
     const values = expr.elements.map(({ value }) => value);
     const costs = values.map((value) => this.cost(value));
     this.#entries.set(expr, { kind: 'list', key: one, value: this.#unionOfSizes(values) });
-    return sumOf(listCost, ...costs);
+    return sumOf(exactly(listCost), ...costs);
   }
 
   #map(expr: MapNode): Range {
@@ -185,7 +182,7 @@ class Estimator {
     const key = this.#unionOfSizes(expr.entries.map((entry) => entry.key));
     const value = this.#unionOfSizes(expr.entries.map((entry) => entry.value));
     this.#entries.set(expr, { kind: 'map', key, value });
-    return sumOf(mapCost, ...costs);
+    return sumOf(exactly(mapCost), ...costs);
   }
 
   #operand(expr: Expr): Operand {

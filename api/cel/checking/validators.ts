@@ -1,8 +1,9 @@
 /** Finds errors that type checking misses: invalid literals, lists of mixed types, bad format strings. */
 import type { CallNode, Expr, ListNode, Literal, MapNode } from '../syntax/ast.ts';
 import { checkedTimestamp } from '../libraries/arithmetic.ts';
+import { nanosPerSecond } from '../values.ts';
 import type { Checked } from './checker.ts';
-import { EvaluationError } from '../errors.ts';
+import { EvaluationError, parses } from '../errors.ts';
 import { clauseTypeError, replaceClauses } from '../libraries/format-text.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { compilePattern } from '../regex.ts';
@@ -14,10 +15,7 @@ import { isOptional, type CelType } from '../types.ts';
 const literalValidators: Readonly<Record<string, (text: string) => boolean>> = {
   duration: (text) => parseDuration(text) !== undefined,
   timestamp: (text) => parseTimestamp(text) !== undefined,
-  matches: (text) => {
-    compilePattern(text);
-    return true;
-  },
+  matches: (text) => compilePattern(text) !== undefined,
 };
 
 const isValid = (name: string, text: string): boolean => {
@@ -28,13 +26,8 @@ const isValid = (name: string, text: string): boolean => {
   }
 };
 
-const isValidTimestamp = (seconds: Literal): boolean => {
-  try {
-    return typeof seconds !== 'bigint' || checkedTimestamp(seconds * 1_000_000_000n) !== undefined;
-  } catch {
-    return false;
-  }
-};
+const isValidTimestamp = (seconds: Literal): boolean =>
+  typeof seconds !== 'bigint' || parses(() => checkedTimestamp(seconds * nanosPerSecond));
 
 const childrenOf = (expr: Expr): readonly Expr[] => {
   switch (expr.kind) {

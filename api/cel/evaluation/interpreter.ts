@@ -2,21 +2,18 @@
  * Compiles a type-checked syntax tree into functions that can run many times. Each step adds its cost in the units of
  * cel-go. A run that exceeds the cost limit ends with CostExceeded.
  */
+import { listCost, mapCost, structCost } from '../libraries/costs.ts';
 import type { CallNode, ComprehensionNode, Expr, ListNode, MapNode, SelectNode, StructNode } from '../syntax/ast.ts';
 import type { Checked } from '../checking/checker.ts';
 import { planCall } from './dispatch.ts';
 import type { Environment } from '../environment.ts';
-import { EvaluationError, noSuchKey } from '../errors.ts';
+import { EvaluationError, noSuchKey, noSuchOverload } from '../errors.ts';
 import { Frame } from './frame.ts';
 import { constantPlan, partOf, extendPath, pathPlan, type Plan, type Step } from './plan.ts';
 import { compilePattern } from '../regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
 import { isOptional } from '../types.ts';
 import { ArrayList, CelList, CelMap, CelOptional, EntryMap, mapKey, type CelValue } from '../values.ts';
-
-const listCost = 10;
-const mapCost = 30;
-const structCost = 40;
 
 type Scope = ReadonlyMap<string, number>;
 
@@ -27,7 +24,7 @@ const conversions: ReadonlySet<string> = new Set(
 const patternFunctions: ReadonlySet<string> = new Set(['matches', 'find', 'findAll']);
 
 const asBool = (value: CelValue): boolean => {
-  if (typeof value !== 'boolean') throw new EvaluationError('no such overload');
+  if (typeof value !== 'boolean') throw noSuchOverload();
   return value;
 };
 
@@ -293,19 +290,16 @@ const alternative =
   (target: Step, other: Step, unwraps: boolean): Step =>
   (frame) => {
     const first = target(frame);
-    if (!(first instanceof CelOptional)) throw new EvaluationError('no such overload');
+    if (!(first instanceof CelOptional)) throw noSuchOverload();
     if (first.value === undefined) return other(frame);
     return unwraps ? first.value : first;
   };
 
-const optionalIndex = (target: CelValue, key: CelValue): CelValue => {
-  const held = target instanceof CelOptional ? target.value : target;
-  if (held === undefined) return CelOptional.none;
-  return selectIndex(CelOptional.of(held), key);
-};
+const optionalIndex = (target: CelValue, key: CelValue): CelValue =>
+  selectIndex(target instanceof CelOptional ? target : CelOptional.of(target), key);
 
 const unwrap = (value: CelValue): CelValue | undefined => {
-  if (!(value instanceof CelOptional)) throw new EvaluationError('no such overload');
+  if (!(value instanceof CelOptional)) throw noSuchOverload();
   return value.value;
 };
 
@@ -322,7 +316,7 @@ function* elementsOf(source: CelValue, pairs: boolean): Generator<readonly [CelV
     }
     return;
   }
-  if (!(source instanceof CelMap)) throw new EvaluationError('no such overload');
+  if (!(source instanceof CelMap)) throw noSuchOverload();
   for (const key of source.keys()) {
     if (!pairs) {
       yield [key, null];

@@ -1,4 +1,4 @@
-import { EvaluationError, noSuchKey } from '../errors.ts';
+import { EvaluationError, noSuchKey, noSuchOverload } from '../errors.ts';
 import { displayValue } from '../display.ts';
 import { CelList, CelMap, CelObject, CelOptional, CelUint, type CelValue } from '../values.ts';
 
@@ -7,7 +7,7 @@ const listIndex = (key: CelValue): number => {
   if (typeof key === 'bigint') return Number(key);
   if (key instanceof CelUint) return Number(key.value);
   if (typeof key === 'number' && Number.isInteger(key)) return key;
-  throw new EvaluationError('no such overload');
+  throw noSuchOverload();
 };
 
 /** Returns the value of `key` in `target`, or undefined. */
@@ -32,8 +32,7 @@ export const selectIndex = (target: CelValue, key: CelValue): CelValue => {
     if (target.value === undefined) return CelOptional.none;
     const inner = target.value;
     const present = inner instanceof CelObject ? typeof key === 'string' && inner.has(key) : true;
-    const value = present ? find(inner, key) : undefined;
-    return value === undefined ? CelOptional.none : CelOptional.of(value);
+    return CelOptional.of(present ? find(inner, key) : undefined);
   }
   const value = find(target, key);
   if (value === undefined) throw missing(target, key);
@@ -41,7 +40,7 @@ export const selectIndex = (target: CelValue, key: CelValue): CelValue => {
 };
 
 export const selectField = (target: CelValue, field: string): CelValue => {
-  if (target instanceof CelList) throw new EvaluationError('no such overload');
+  if (target instanceof CelList) throw noSuchOverload();
   return selectIndex(target, field);
 };
 

@@ -1,7 +1,6 @@
 import { EvaluationError } from '../errors.ts';
-import { CelDuration, CelTimestamp, intMax, intMin, uintMax } from '../values.ts';
+import { CelDuration, CelTimestamp, intMax, intMin, nanosPerSecond, uintMax } from '../values.ts';
 
-const nanosPerSecond = 1_000_000_000n;
 /** 0001-01-01T00:00:00Z and the last nanosecond of 9999 */
 const timestampMin = -62_135_596_800n * nanosPerSecond;
 const timestampMax = 253_402_300_799n * nanosPerSecond + 999_999_999n;
@@ -16,10 +15,7 @@ export const checkedUint = (value: bigint): bigint => {
   return value;
 };
 
-export const checkedDuration = (nanos: bigint): CelDuration => {
-  if (nanos > intMax || nanos < intMin) throw new EvaluationError('integer overflow');
-  return new CelDuration(nanos);
-};
+export const checkedDuration = (nanos: bigint): CelDuration => new CelDuration(checkedInt(nanos));
 
 export const checkedTimestamp = (nanos: bigint, offsetSeconds = 0): CelTimestamp => {
   if (nanos > timestampMax || nanos < timestampMin) throw new EvaluationError('timestamp overflow');

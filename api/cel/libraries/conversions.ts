@@ -23,7 +23,11 @@ import {
 import {
   CelDuration,
   CelUint,
+  intMax,
+  intMin,
+  nanosPerSecond,
   runtimeType,
+  uintMax,
   type CelList,
   type CelMap,
   type CelTimestamp,
@@ -31,7 +35,6 @@ import {
 } from '../values.ts';
 import { traversal } from './costs.ts';
 
-const nanosPerSecond = 1_000_000_000n;
 /** The smallest double that is too large for an int. */
 const intLimit = 2 ** 63;
 const uintLimit = 2 ** 64;
@@ -54,12 +57,12 @@ const conversionError = (from: string, to: string): EvaluationError =>
 const stringToInt = (text: string): bigint => {
   if (!/^[+-]?\d+$/.test(text)) throw conversionError('string', 'int');
   const value = BigInt(text.replace(/^\+/, ''));
-  if (value > 2n ** 63n - 1n || value < -(2n ** 63n)) throw conversionError('string', 'int');
+  if (value > intMax || value < intMin) throw conversionError('string', 'int');
   return value;
 };
 
 const stringToUint = (text: string): CelUint => {
-  if (!/^\d+$/.test(text) || BigInt(text) > 2n ** 64n - 1n) throw conversionError('string', 'uint');
+  if (!/^\d+$/.test(text) || BigInt(text) > uintMax) throw conversionError('string', 'uint');
   return new CelUint(BigInt(text));
 };
 

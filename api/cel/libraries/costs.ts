@@ -2,14 +2,19 @@ import { CelList, CelMap, sizeOf, type CelValue } from '../values.ts';
 import type { CallCost } from '../environment.ts';
 
 /** Reading ten characters costs one unit. */
-const traversalFactor = 0.1;
-const regexFactor = 0.25;
+export const traversalFactor = 0.1;
+export const regexFactor = 0.25;
+
+/** The costs of creating a list, a map and a struct, whatever their size. */
+export const listCost = 10;
+export const mapCost = 30;
+export const structCost = 40;
 
 /** The cost of reading the first argument `times` times. */
 export const traversal =
   (times = 1): CallCost =>
   ([text]) =>
-    Math.ceil(sizeOf(text!) * times * traversalFactor);
+    traversalOf(text!, times);
 
 export const traversalOf = (value: CelValue, times = 1): number => Math.ceil(sizeOf(value) * times * traversalFactor);
 

@@ -11,15 +11,6 @@ import {
   type CelValue,
 } from '../values.ts';
 
-export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
-  const shared = Math.min(a.length, b.length);
-  for (let index = 0; index < shared; index++) {
-    const difference = a[index]! - b[index]!;
-    if (difference !== 0) return difference;
-  }
-  return a.length - b.length;
-};
-
 export const asNumeric = (value: CelValue): bigint | number | undefined => {
   if (typeof value === 'bigint' || typeof value === 'number') return value;
   return value instanceof CelUint ? value.value : undefined;
@@ -68,7 +59,7 @@ export const celEqual = (a: CelValue, b: CelValue): boolean => {
   if (a instanceof CelObject) return b instanceof CelObject && objectsEqual(a, b);
   if (a instanceof CelOptional) return b instanceof CelOptional && optionalsEqual(a, b);
   if (a instanceof CelOpaque) return b instanceof CelOpaque && a.type.equals(b.type) && a.equals(b);
-  if (a instanceof Uint8Array) return b instanceof Uint8Array && compareBytes(a, b) === 0;
+  if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0;
   if (a instanceof CelTimestamp) return b instanceof CelTimestamp && a.nanos === b.nanos;
   if (a instanceof CelDuration) return b instanceof CelDuration && a.nanos === b.nanos;
   // ignore the types' parameters: at run time, all lists have the same type, and so do all maps

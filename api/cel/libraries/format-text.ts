@@ -93,10 +93,7 @@ const integer = (verb: string, value: CelValue, radix: number): string => {
 };
 
 const hex = (value: CelValue): string => {
-  if (typeof value === 'string' || value instanceof Uint8Array) {
-    const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
-    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-  }
+  if (typeof value === 'string' || value instanceof Uint8Array) return Buffer.from(value).toString('hex');
   return integer('x', value, 16);
 };
 

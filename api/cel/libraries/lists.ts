@@ -111,8 +111,8 @@ const zeros: Readonly<Record<string, CelValue>> = {
 
 const perType = comparableTypes.flatMap((type): FunctionEntry[] => [
   [`list<${type}>.isSorted(): bool`, (values) => isSorted(list(values)), whole],
-  [`list<${type}>.min(): ${type}`, (values) => extreme('min', -1)(values), whole],
-  [`list<${type}>.max(): ${type}`, (values) => extreme('max', 1)(values), whole],
+  [`list<${type}>.min(): ${type}`, extreme('min', -1), whole],
+  [`list<${type}>.max(): ${type}`, extreme('max', 1), whole],
   [`list<${type}>.sort(): list<${type}>`, (values) => sort(list(values)), ([values]) => comparisons(values!)],
   [
     `list<A>.@sortByAssociatedKeys(list<${type}>): list<A>`,
@@ -123,7 +123,7 @@ const perType = comparableTypes.flatMap((type): FunctionEntry[] => [
 
 const sums = Object.entries(zeros).map(([type, zero]): FunctionEntry => [
   `list<${type}>.sum(): ${type}`,
-  (values) => sumFrom(zero)(values),
+  sumFrom(zero),
   whole,
 ]);
 
@@ -163,6 +163,5 @@ export const lists: Library = {
 };
 
 function endOf(values: CelList, index: number): CelValue {
-  const value = values.size === 0 ? undefined : values.get(index);
-  return value === undefined ? CelOptional.none : CelOptional.of(value);
+  return values.size === 0 ? CelOptional.none : CelOptional.of(values.get(index));
 }

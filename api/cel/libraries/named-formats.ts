@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import {
   isLabelValue,
   isQualifiedName,
@@ -30,7 +31,7 @@ class NamedFormat extends CelOpaque {
 }
 
 const errorUnless = (valid: boolean, why: string): string[] => (valid ? [] : [why]);
-const formats: Readonly<Record<string, NamedFormat>> = {
+const formats = lookupTable({
   dns1123Label: new NamedFormat(30, (text) => nameIsDnsLabel(text, false)),
   dns1123Subdomain: new NamedFormat(60, (text) => nameIsDnsSubdomain(text, false)),
   dns1035Label: new NamedFormat(30, (text) => nameIsDns1035Label(text, false)),
@@ -46,7 +47,7 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   byte: new NamedFormat(84, (text) => errorUnless(matchesFormat('byte', text), 'invalid base64')),
   date: new NamedFormat(72, (text) => errorUnless(matchesFormat('date', text), 'invalid date')),
   datetime: new NamedFormat(72, (text) => errorUnless(matchesFormat('datetime', text), 'invalid datetime')),
-};
+});
 
 const validate = (format: CelValue, text: CelValue): CelValue => {
   const problems = (format as NamedFormat).check(text as string);
@@ -56,10 +57,7 @@ const validate = (format: CelValue, text: CelValue): CelValue => {
 const cost = ([format, text]: readonly CelValue[]): number =>
   Math.ceil((1 + sizeOf(text!)) * 0.1) * Math.ceil((format as NamedFormat).patternLength * 0.25);
 
-const byName = (name: CelValue): CelValue => {
-  const format = Object.hasOwn(formats, name as string) ? formats[name as string] : undefined;
-  return format === undefined ? CelOptional.none : CelOptional.of(format);
-};
+const byName = (name: CelValue): CelValue => CelOptional.of(formats[name as string]);
 
 /** `format.dns1123Label().validate(x)` returns an empty optional if x is valid, otherwise the errors. */
 export const namedFormats: Library = {

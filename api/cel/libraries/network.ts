@@ -10,7 +10,7 @@ import {
   parseIp,
 } from '../../meta/ip.ts';
 import type { CallCost, Library } from '../environment.ts';
-import { EvaluationError } from '../errors.ts';
+import { EvaluationError, parses } from '../errors.ts';
 import { opaqueType } from '../types.ts';
 import { CelOpaque, type CelValue } from '../values.ts';
 import { traversal, traversalOf } from './costs.ts';
@@ -70,15 +70,6 @@ const parseCidr = (text: string): CidrValue => {
   return new CidrValue(bytes, bits);
 };
 
-const parses = (parse: (text: string) => unknown, text: string): boolean => {
-  try {
-    parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-};
-
 const cidrText = ({ bytes, bits }: CidrValue): string => `${formatIp(bytes)}/${bits}`;
 
 const contains = ({ bytes, bits }: CidrValue, ip: IpAddress): boolean =>
@@ -114,7 +105,7 @@ export const network: Library = {
   types: [ipType, cidrType],
   functions: [
     ['ip(string): net.IP', (text) => parseAddress(str(text)), traversal()],
-    ['isIP(string): bool', (text) => parses(parseAddress, str(text)), traversal()],
+    ['isIP(string): bool', (text) => parses(() => parseAddress(str(text))), traversal()],
     ['`ip.isCanonical`(string): bool', (text) => formatIp(parseAddress(str(text)).bytes) === text, traversal(2)],
     ['string(net.IP): string', (value) => formatIp(ip(value))],
     ['net.IP.family(): int', (value) => (ip(value).length === 4 ? 4n : 6n)],
@@ -124,7 +115,7 @@ export const network: Library = {
     ['net.IP.isLinkLocalUnicast(): bool', (value) => isLinkLocalUnicast(ip(value))],
     ['net.IP.isGlobalUnicast(): bool', (value) => isGlobalUnicast(ip(value))],
     ['cidr(string): net.CIDR', (text) => parseCidr(str(text)), traversal()],
-    ['isCIDR(string): bool', (text) => parses(parseCidr, str(text)), traversal()],
+    ['isCIDR(string): bool', (text) => parses(() => parseCidr(str(text))), traversal()],
     ['string(net.CIDR): string', (value) => cidrText(cidr(value))],
     ['net.CIDR.containsIP(string): bool', (a, b) => contains(cidr(a), parseAddress(str(b)).bytes), containsCost(false)],
     ['net.CIDR.containsIP(net.IP): bool', (a, b) => contains(cidr(a), ip(b)), containsCost(false)],

@@ -1,6 +1,6 @@
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint, divide, modulo } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { asNumeric, celEqual, compareBytes, listHas } from './equality.ts';
+import { asNumeric, celEqual, listHas } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue, type CelList } from '../values.ts';
 import { bothOf, shorterOf } from './costs.ts';
@@ -38,7 +38,7 @@ export const compareValues = (a: CelValue, b: CelValue): number => {
   }
   if (typeof a === 'string' && typeof b === 'string') return compareText(a, b);
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b);
-  if (a instanceof Uint8Array && b instanceof Uint8Array) return compareBytes(a, b);
+  if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
   if (a instanceof CelTimestamp && b instanceof CelTimestamp) return a.nanos < b.nanos ? -1 : a.nanos > b.nanos ? 1 : 0;
   if (a instanceof CelDuration && b instanceof CelDuration) return a.nanos < b.nanos ? -1 : a.nanos > b.nanos ? 1 : 0;
   throw noSuchOverload();

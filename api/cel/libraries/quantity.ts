@@ -10,7 +10,7 @@ import {
   type Quantity,
 } from '../../meta/quantity.ts';
 import type { Library } from '../environment.ts';
-import { EvaluationError } from '../errors.ts';
+import { EvaluationError, parses } from '../errors.ts';
 import { opaqueType } from '../types.ts';
 import { CelOpaque, intMax, intMin, type CelValue } from '../values.ts';
 import { traversal } from './costs.ts';
@@ -43,15 +43,6 @@ const parse = (text: string): Quantity => {
 
 export const quantityValue = (text: string): CelValue => new QuantityValue(parse(text));
 
-const isQuantity = (text: string): boolean => {
-  try {
-    parseQuantity(text);
-    return true;
-  } catch {
-    return false;
-  }
-};
-
 const isInteger = (quantity: Quantity): boolean => {
   if (!isWhole(quantity)) return false;
   const units = unitsOf(quantity);
@@ -76,7 +67,7 @@ export const quantity: Library = {
   types: [quantityType],
   functions: [
     [`quantity(string): ${name}`, (text) => new QuantityValue(parse(text as string)), traversal()],
-    ['isQuantity(string): bool', (text) => isQuantity(text as string), traversal()],
+    ['isQuantity(string): bool', (text) => parses(() => parseQuantity(text as string)), traversal()],
     [`sign(${name}): int`, (value) => sign(q(value))],
     // Kubernetes has no method form of `sign`, but rules stored under earlier Kuorum releases may use it
     [`${name}.sign(): int`, (value) => sign(q(value))],

@@ -1,6 +1,6 @@
 import { compareSemver, parseSemver, type Semver } from '../../meta/semver.ts';
 import type { Library } from '../environment.ts';
-import { EvaluationError } from '../errors.ts';
+import { EvaluationError, parses } from '../errors.ts';
 import { opaqueType } from '../types.ts';
 import { CelOpaque, type CelValue } from '../values.ts';
 import { traversal } from './costs.ts';
@@ -46,14 +46,7 @@ const compare = (a: SemverValue, b: SemverValue): number => compareSemver(a.vers
 const read = (text: CelValue, tolerant: CelValue = false): SemverValue =>
   parse(tolerant === true ? normalize(text as string) : (text as string));
 
-const isValidSemver = (text: CelValue, tolerant: CelValue = false): boolean => {
-  try {
-    read(text, tolerant);
-    return true;
-  } catch {
-    return false;
-  }
-};
+const isValidSemver = (text: CelValue, tolerant?: CelValue): boolean => parses(() => read(text, tolerant));
 
 const valueOf = (value: CelValue): SemverValue => value as SemverValue;
 const name = semverType.name;
@@ -62,9 +55,9 @@ const name = semverType.name;
 export const semver: Library = {
   types: [semverType],
   functions: [
-    [`semver(string): ${name}`, (text) => read(text), traversal()],
+    [`semver(string): ${name}`, read, traversal()],
     [`semver(string, bool): ${name}`, read, traversal()],
-    ['isSemver(string): bool', (text) => isValidSemver(text), traversal()],
+    ['isSemver(string): bool', isValidSemver, traversal()],
     ['isSemver(string, bool): bool', isValidSemver, traversal()],
     [`${name}.isGreaterThan(${name}): bool`, (a, b) => compare(valueOf(a), valueOf(b)) > 0],
     [`${name}.isLessThan(${name}): bool`, (a, b) => compare(valueOf(a), valueOf(b)) < 0],
