@@ -74,7 +74,7 @@ class Checker {
       case 'literal':
         return runtimeType(expr.value);
       case 'ident':
-        return this.#ident(expr, expr.name);
+        return this.#lookup(expr, expr.name) ?? this.#undeclared(expr, expr.name);
       case 'select':
         return this.#select(expr);
       case 'call':
@@ -129,10 +129,6 @@ class Checker {
     if (constant === undefined) return undefined;
     this.names.set(expr, { typeValue: constant.value });
     return constant.type;
-  }
-
-  #ident(expr: Expr, name: string): CelType {
-    return this.#lookup(expr, name) ?? this.#report(expr, `undeclared reference to '${name}' (in container '')`);
   }
 
   #select(expr: SelectNode): CelType {

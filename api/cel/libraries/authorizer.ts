@@ -44,23 +44,24 @@ export interface CheckResult {
  */
 export type Authorize = (check: Check) => CheckResult;
 
-/** A value of any of this library's five types. It holds what a call chain such as `group().resource()` has set. */
+/** What a call chain such as `group().resource()` has set so far. */
+interface Chain {
+  readonly authorize: Authorize;
+  readonly attributes: ResourceAttributes;
+  readonly serviceAccount?: ServiceAccountName;
+  readonly path?: string;
+  readonly result?: CheckResult;
+}
+
+/** A value of any of this library's five types. */
 class AuthorizationValue extends CelOpaque {
   readonly type: CelType;
-  readonly authorize: Authorize;
-  readonly serviceAccount: ServiceAccountName | undefined;
-  readonly attributes: ResourceAttributes;
-  readonly path: string;
-  readonly result: CheckResult | undefined;
+  readonly chain: Chain;
 
-  constructor(type: CelType, from: Omit<AuthorizationValue, 'type' | 'equals'>) {
+  constructor(type: CelType, chain: Chain) {
     super();
     this.type = type;
-    this.authorize = from.authorize;
-    this.serviceAccount = from.serviceAccount;
-    this.attributes = from.attributes;
-    this.path = from.path;
-    this.result = from.result;
+    this.chain = chain;
   }
 
   equals(other: CelOpaque): boolean {
@@ -72,31 +73,16 @@ const nothing: ResourceAttributes = { group: '', resource: '', subresource: '', 
 
 /** The variable `authorizer`. */
 export const authorizerValue = (authorize: Authorize): CelOpaque =>
-  new AuthorizationValue(authorizerType, {
-    authorize,
-    serviceAccount: undefined,
-    attributes: nothing,
-    path: '',
-    result: undefined,
-  });
+  new AuthorizationValue(authorizerType, { authorize, attributes: nothing });
 
 /** The variable `authorizer.requestResource`. */
 export const resourceCheckValue = (authorize: Authorize, attributes: ResourceAttributes): CelOpaque =>
-  new AuthorizationValue(resourceCheckType, {
-    authorize,
-    serviceAccount: undefined,
-    attributes,
-    path: '',
-    result: undefined,
-  });
+  new AuthorizationValue(resourceCheckType, { authorize, attributes });
 
-type Fields = Partial<Pick<AuthorizationValue, 'attributes' | 'path' | 'result' | 'serviceAccount'>>;
+const chainOf = (value: CelValue): Chain => (value as AuthorizationValue).chain;
 
-const as = (value: CelValue): AuthorizationValue => value as AuthorizationValue;
-const next = (value: CelValue, type: CelType, fields: Fields): AuthorizationValue => {
-  const { authorize, serviceAccount, attributes, path, result } = as(value);
-  return new AuthorizationValue(type, { authorize, serviceAccount, attributes, path, result, ...fields });
-};
+const next = (value: CelValue, type: CelType, fields: Partial<Chain>): AuthorizationValue =>
+  new AuthorizationValue(type, { ...chainOf(value), ...fields });
 
 const required = (what: string, text: CelValue): string => {
   if ((text as string).trim() === '') throw new EvaluationError(`${what} must not be empty`);
@@ -106,7 +92,7 @@ const required = (what: string, text: CelValue): string => {
 const withAttribute =
   (field: keyof ResourceAttributes) =>
   (check: CelValue, text: CelValue): CelValue =>
-    next(check, resourceCheckType, { attributes: { ...as(check).attributes, [field]: text as string } });
+    next(check, resourceCheckType, { attributes: { ...chainOf(check).attributes, [field]: text as string } });
 
 const serviceAccount = (authorizer: CelValue, namespace: string, name: string): CelValue => {
   if (isDns1123Subdomain(name).length > 0) throw new EvaluationError('Invalid service account name');
@@ -115,12 +101,12 @@ const serviceAccount = (authorizer: CelValue, namespace: string, name: string): 
 };
 
 const decide = (value: CelValue, verb: string): CelValue => {
-  const { authorize, serviceAccount: account, attributes, path, type } = as(value);
-  const about = type === pathCheckType ? { path } : attributes;
+  const { authorize, serviceAccount: account, attributes, path } = chainOf(value);
+  const about = path === undefined ? attributes : { path };
   return next(value, decisionType, { result: authorize({ ...about, verb, serviceAccount: account }) });
 };
 
-const resultOf = (decision: CelValue): CheckResult => as(decision).result!;
+const resultOf = (decision: CelValue): CheckResult => chainOf(decision).result!;
 const checkCost = (): number => 350_000;
 const selectorCost = ([, text]: readonly CelValue[]): number => 10 + Math.ceil((text as string).length * 25.1);
 

@@ -15,16 +15,15 @@ const simpleEscapes: Readonly<Record<string, number>> = {
 const isSurrogate = (code: number): boolean => code >= 0xd800 && code <= 0xdfff;
 
 /** Returns the code and length of the escape at `index` (the backslash). */
-const readEscape = (text: string, index: number): { code: number; length: number; byte: boolean } => {
+const readEscape = (text: string, index: number): { code: number; length: number } => {
   const letter = text[index + 1]!;
   const hexDigits = { x: 2, X: 2, u: 4, U: 8 }[letter];
   if (hexDigits !== undefined) {
     const code = Number.parseInt(text.slice(index + 2, index + 2 + hexDigits), 16);
-    return { code, length: 2 + hexDigits, byte: hexDigits === 2 };
+    return { code, length: 2 + hexDigits };
   }
-  if (/[0-3]/.test(letter))
-    return { code: Number.parseInt(text.slice(index + 1, index + 4), 8), length: 4, byte: true };
-  return { code: simpleEscapes[letter] ?? letter.codePointAt(0)!, length: 2, byte: false };
+  if (/[0-3]/.test(letter)) return { code: Number.parseInt(text.slice(index + 1, index + 4), 8), length: 4 };
+  return { code: simpleEscapes[letter] ?? letter.codePointAt(0)!, length: 2 };
 };
 
 const contentOf = (text: string): string => {
@@ -65,10 +64,9 @@ const unquoteBytes = (literal: string): Uint8Array | undefined => {
       index += point.length;
       continue;
     }
-    const { code, length, byte } = readEscape(content, index);
+    const { code, length } = readEscape(content, index);
     if (/[uU]/.test(content[index + 1]!)) return undefined;
-    if (byte) bytes.push(code);
-    else bytes.push(...encoder.encode(String.fromCodePoint(code)));
+    bytes.push(code);
     index += length;
   }
   return Uint8Array.from(bytes);
@@ -90,12 +88,9 @@ export const literalOf = (token: Token, negative: boolean): { value: Literal } |
       const value = Number(sign + token.text);
       return Number.isFinite(value) ? { value } : { error: 'invalid double literal' };
     }
-    case 'string': {
-      const value = unquoteString(token.text);
-      return value === undefined ? { error: 'unable to unescape string' } : { value };
-    }
+    case 'string':
     case 'bytes': {
-      const value = unquoteBytes(token.text);
+      const value = token.kind === 'string' ? unquoteString(token.text) : unquoteBytes(token.text);
       return value === undefined ? { error: 'unable to unescape string' } : { value };
     }
     case 'true':

@@ -111,13 +111,8 @@ const mapMacro = (macro: CallNode): Expansion => {
   return comprehension(macro, variables.names, { init: list(), step: guarded(macro, filter, step) });
 };
 
-const filterMacro = (macro: CallNode): Expansion => {
-  const variables = variablesOf(macro.args.slice(0, 1), 'argument is not an identifier');
-  if ('error' in variables) return variables;
-  const { call, accu, list } = maker(macro.offset);
-  const step = call('_+_', accu, list(macro.args[0]!));
-  return comprehension(macro, variables.names, { init: list(), step: guarded(macro, macro.args[1], step) });
-};
+/** `list.filter(x, p)` is `list.map(x, p, x)`. */
+const filterMacro = (macro: CallNode): Expansion => mapMacro({ ...macro, args: [...macro.args, macro.args[0]!] });
 
 const transform = (macro: CallNode, init: Expr, stepOf: (key: string, value: Expr) => Expr): Expansion => {
   const variables = variablesOf(macro.args.slice(0, 2), simpleName);

@@ -4,7 +4,14 @@ import { literalOf } from './literals.ts';
 import { expandMacro } from './macros.ts';
 import { reservedWords } from './reserved-words.ts';
 import { noOffset, type Issue, type Source } from './source.ts';
-import { isLiteral, RecoverableSyntaxError, startsExpression, SyntaxAbort, TokenStream } from './token-stream.ts';
+import {
+  isLiteral,
+  isOneOf,
+  RecoverableSyntaxError,
+  startsExpression,
+  SyntaxAbort,
+  TokenStream,
+} from './token-stream.ts';
 
 /** cel-go's maximum expression depth. */
 const depthMax = 250;
@@ -34,10 +41,6 @@ const nameIn = ({ kind, text }: Token): string => (kind === 'escaped' ? text.sli
 const startsElement = (token: Token): boolean => startsExpression(token) || (token.kind === 'op' && token.text === '?');
 const startsField = ({ kind, text }: Token): boolean =>
   kind === 'ident' || kind === 'escaped' || (kind === 'op' && text === '?');
-const isAnyOf =
-  (...texts: readonly string[]) =>
-  ({ kind, text }: Token): boolean =>
-    kind === 'op' && texts.includes(text);
 
 class Parser {
   readonly #tokens: TokenStream;
@@ -74,19 +77,21 @@ class Parser {
 
   #expr(): Expr {
     this.#deepen();
-    const condition = this.#logical('||', '_||_', () => this.#logical('&&', '_&&_', () => this.#relation()));
+    const condition = this.#or();
     const question = this.#tokens.maybe('?');
     if (question === undefined) {
       this.#depth--;
       return condition;
     }
-    const yes = this.#tokens.within([':'], () =>
-      this.#logical('||', '_||_', () => this.#logical('&&', '_&&_', () => this.#relation())),
-    );
+    const yes = this.#tokens.within([':'], () => this.#or());
     this.#tokens.expect(':');
     const no = this.#expr();
     this.#depth--;
     return this.#operator(question, '_?_:_', condition, yes, no);
+  }
+
+  #or(): Expr {
+    return this.#logical('||', '_||_', () => this.#logical('&&', '_&&_', () => this.#relation()));
   }
 
   #operator(at: Token, name: string, ...args: Expr[]): Expr {
@@ -154,12 +159,9 @@ class Parser {
     if (first.text === '!' && !startsExpression(next)) {
       this.#tokens.fail(next, `extraneous input '${next.text}' expecting {${primaryStarts}}`);
     }
-    if (first.text === '-') {
-      const number = this.#tokens.peek();
-      if (number.kind === 'int' || number.kind === 'double') {
-        // A single minus is part of the literal, because the smallest int64 would overflow without its sign.
-        if (count === 1) return this.#postfix(this.#literal(this.#tokens.take(), first));
-      }
+    // A single minus is part of the literal, because the smallest int64 would overflow without its sign.
+    if (first.text === '-' && count === 1 && (next.kind === 'int' || next.kind === 'double')) {
+      return this.#postfix(this.#literal(this.#tokens.take(), first));
     }
     const operand = this.#member();
     return count % 2 === 0 ? operand : this.#operator(first, first.text === '!' ? '!_' : '-_', operand);
@@ -213,8 +215,10 @@ class Parser {
 
   #call(open: Token, name: string, target: Expr | undefined): Expr {
     const args: Expr[] = [];
-    const ends = isAnyOf(')');
-    this.#tokens.ensure((token) => ends(token) || startsExpression(token), primaryStarts.replace(`'('`, `'(', ')'`));
+    this.#tokens.ensure(
+      (token) => isOneOf(token, [')']) || startsExpression(token),
+      primaryStarts.replace(`'('`, `'(', ')'`),
+    );
     if (!this.#tokens.is(')')) {
       do args.push(this.#tokens.within([',', ')'], () => this.#expr()));
       while (this.#tokens.maybe(',') !== undefined);
@@ -296,7 +300,7 @@ class Parser {
 
   /** Reads the items between brackets, separated by commas; a trailing comma is allowed. */
   #entries(close: string, starts: (token: Token) => boolean, expected: string, read: () => void): void {
-    const ends = isAnyOf(close, ',');
+    const ends = (token: Token): boolean => isOneOf(token, [close, ',']);
     this.#tokens.ensure((token) => ends(token) || starts(token), expected);
     while (starts(this.#tokens.peek())) {
       read();

@@ -26,11 +26,10 @@ export const isLiteral = ({ kind }: Token): boolean => literalKinds.has(kind);
 export const startsExpression = (token: Token): boolean =>
   isLiteral(token) || token.kind === 'ident' || (token.kind === 'op' && '[{(.-!'.includes(token.text));
 
-const binary: ReadonlySet<string> = new Set('< <= > >= == != in + - * / % && || ?'.split(' '));
+const binary: readonly string[] = '< <= > >= == != in + - * / % && || ?'.split(' ');
 
-const isOneOf = (token: Token, texts: ReadonlySet<string> | readonly string[]): boolean =>
-  (token.kind === 'op' || token.kind === 'in' || token.kind === 'eof') &&
-  (Array.isArray(texts) ? texts.includes(token.text) : (texts as ReadonlySet<string>).has(token.text));
+export const isOneOf = ({ kind, text }: Token, texts: readonly string[]): boolean =>
+  (kind === 'op' || kind === 'in' || kind === 'eof') && texts.includes(text);
 
 /**
  * The tokens of an expression, with error recovery. Like ANTLR, it recovers by skipping a surplus token, assuming a
@@ -153,7 +152,7 @@ export class TokenStream {
   /** Skips to the next token that is in `own` or that can continue an outer expression. */
   recover(own: readonly string[]): void {
     this.#countRecovery();
-    const resumes = new Set([...own, ...binary, ...this.#followers.flat()]);
+    const resumes = [...own, ...binary, ...this.#followers.flat()];
     while (!isOneOf(this.peek(), resumes)) this.#index++;
   }
 }
