@@ -100,7 +100,7 @@ export const fieldNamed = ({ fields }: ObjectShape, name: string): ShapeField | 
 
 export type Shape = ScalarShape | ListShape | MapShape | ObjectShape;
 
-const requestBytesMax = 3 * 1024 * 1024;
+export const requestBytesMax = 3 * 1024 * 1024;
 const stringBytesMin = 2;
 
 const scalar = (kind: ScalarKind, type: CelType, node: SchemaNode, sizeMax: number, sizeMin: number): ScalarShape => ({

@@ -2,20 +2,18 @@
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';
 import { duplicateFields, fieldWarnings, invalidPatch, readBody } from '../codec/body.ts';
 import { plain } from '../codec/json-scanner.ts';
-import { DecodeError } from '../codec/strict.ts';
 import { isObject } from '../../base/json-object.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
 import { newBadRequest, newUnsupportedMediaType, type StatusError } from '../meta/status.ts';
-import { TimeError } from '../meta/time.ts';
 import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { CustomResourceSubresourceScale } from '../types/apiextensions-v1.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { applySchemaDefaults } from './defaulting.ts';
 import { validateListTypes } from './list-types.ts';
-import { coerceEmbedded, decodeMetadata, repairEmbedded, validateEmbedded } from './metadata.ts';
+import { coerceEmbedded, decodeMetadata, isMetadataError, repairEmbedded, validateEmbedded } from './metadata.ts';
 import { dropNulls, prune } from './prune.ts';
 import { ruleRunnerOf, type RuleRunner } from './rule-tree.ts';
 import { validateScaleSpec, validateScaleStatus } from './scale-paths.ts';
@@ -150,7 +148,7 @@ export class CustomKind {
         unknown: [...unknown, ...dropped, ...inEmbedded.sort()],
       };
     } catch (error) {
-      if (error instanceof DecodeError || error instanceof TimeError) throw refuse(error.message);
+      if (isMetadataError(error)) throw refuse(error.message);
       throw error;
     }
   }

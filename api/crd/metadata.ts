@@ -18,7 +18,10 @@ export interface DecodedMetadata {
   readonly unknown: readonly string[];
 }
 
-/** Throws DecodeError if the value is not valid metadata. */
+export const isMetadataError = (error: unknown): error is Error =>
+  error instanceof DecodeError || error instanceof TimeError;
+
+/** If the value is not valid metadata, throws an error for which `isMetadataError` is true. */
 export function decodeMetadata(value: unknown, path = 'metadata'): DecodedMetadata {
   const { object, strictErrors } = decodeStruct(value, structOf(objectMeta));
   const unknown = strictErrors.map((text) => `${path}.${/^unknown field "(.*)"$/.exec(text)?.[1] ?? text}`);
@@ -55,7 +58,7 @@ function coerceHead(object: Record<string, unknown>, unknown: string[], path: st
     unknown.push(...decoded.unknown);
     object['metadata'] = decoded.metadata;
   } catch (error) {
-    if (!(error instanceof DecodeError || error instanceof TimeError)) throw error;
+    if (!isMetadataError(error)) throw error;
     throw new DecodeError(errorText(invalid(at, object['metadata'], error.message)));
   }
 }
@@ -80,7 +83,7 @@ function wellFormed(metadata: object): ObjectMeta {
     try {
       return Object.entries(decodeMetadata({ [key]: value }).metadata);
     } catch (error) {
-      if (error instanceof DecodeError || error instanceof TimeError) return [];
+      if (isMetadataError(error)) return [];
       throw error;
     }
   });
@@ -103,26 +106,21 @@ export function validateEmbedded(value: unknown, schema: SchemaProps | undefined
 
 function validateHead(object: Record<string, unknown>, path: string): FieldError[] {
   return [
-    ...validateApiVersion(object['apiVersion'], childPath(path, 'apiVersion')),
-    ...validateKind(object['kind'], childPath(path, 'kind')),
+    ...validateTypeField(object['apiVersion'], childPath(path, 'apiVersion'), groupVersion),
+    ...validateTypeField(object['kind'], childPath(path, 'kind'), kindName),
     ...(Object.hasOwn(object, 'metadata')
       ? validateEmbeddedMetadata(object['metadata'], childPath(path, 'metadata'))
       : []),
   ];
 }
 
-function validateApiVersion(value: unknown, path: string): FieldError[] {
-  if (value === undefined) return [required(path)];
-  if (typeof value !== 'string') return [invalid(path, value, 'must be a string')];
-  if (value === '') return [invalid(path, value, 'must not be empty')];
-  return value.split('/').length > 2 ? [invalid(path, value, `unexpected GroupVersion string: ${value}`)] : [];
-}
+const groupVersion = (path: string, value: string): FieldError[] =>
+  value.split('/').length > 2 ? [invalid(path, value, `unexpected GroupVersion string: ${value}`)] : [];
 
-function validateKind(value: unknown, path: string): FieldError[] {
+function validateTypeField(value: unknown, path: string, check: typeof kindName): FieldError[] {
   if (value === undefined) return [required(path)];
   if (typeof value !== 'string') return [invalid(path, value, 'must be a string')];
-  if (value === '') return [invalid(path, value, 'must not be empty')];
-  return kindName(path, value);
+  return value === '' ? [invalid(path, value, 'must not be empty')] : check(path, value);
 }
 
 function validateEmbeddedMetadata(value: unknown, path: string): FieldError[] {
@@ -131,7 +129,7 @@ function validateEmbeddedMetadata(value: unknown, path: string): FieldError[] {
     const named = { ...metadata, name: metadata.name || 'fakename' };
     return validateObjectMeta(named, Boolean(metadata.namespace), nameIsPathSegment, path);
   } catch (error) {
-    if (error instanceof DecodeError || error instanceof TimeError) return [invalid(path, value, error.message)];
+    if (isMetadataError(error)) return [invalid(path, value, error.message)];
     throw error;
   }
 }

@@ -1,16 +1,6 @@
 /** Drops fields that are not in a structural schema. */
 import { isObject } from '../../base/json-object.ts';
-import {
-  additionalOf,
-  childPath,
-  embedded,
-  fieldSchemaOf,
-  itemsOf,
-  metaFields,
-  preserve,
-  propertyOf,
-  type SchemaProps,
-} from './schema-props.ts';
+import { childPath, embedded, fieldSchemaOf, itemsOf, metaFields, preserve, type SchemaProps } from './schema-props.ts';
 
 /** Prunes `object` in place, and returns the sorted paths of dropped fields. Never drops the root's metadata. */
 export function prune(object: Record<string, unknown>, schema: SchemaProps | undefined, isRoot = true): string[] {
@@ -20,45 +10,31 @@ export function prune(object: Record<string, unknown>, schema: SchemaProps | und
   return unknown.sort();
 }
 
-function pruneValue(value: unknown, schema: SchemaProps | undefined, path: string, unknown: string[]): void {
-  if (schema?.[preserve]) pruneKept(value, schema, path, unknown);
-  else if (Array.isArray(value)) {
-    for (const [i, item] of value.entries()) pruneValue(item, itemsOf(schema), `${path}[${i}]`, unknown);
-  } else if (isObject(value)) pruneFields(value, schema, path, unknown);
-}
-
-function pruneFields(
-  object: Record<string, unknown>,
+/**
+ * With `keepsUnknown` (`x-kubernetes-preserve-unknown-fields`), unknown fields stay, also in a list's items. Pruning
+ * resumes inside known fields.
+ */
+function pruneValue(
+  value: unknown,
   schema: SchemaProps | undefined,
   path: string,
   unknown: string[],
+  keepsUnknown = false,
 ): void {
-  for (const key of Object.keys(object)) {
-    if (schema?.[embedded] && metaFields.has(key)) continue;
-    const at = childPath(path, key);
-    const property = propertyOf(schema, key);
-    if (property !== undefined) pruneValue(object[key], property, at, unknown);
-    else if (schema?.additionalProperties !== undefined) pruneValue(object[key], additionalOf(schema), at, unknown);
-    else {
-      if (!metaFields.has(key) || path !== '') unknown.push(at);
-      delete object[key];
-    }
-  }
-}
-
-/** Handles `x-kubernetes-preserve-unknown-fields`: unknown fields stay, but pruning resumes inside known fields. */
-function pruneKept(value: unknown, schema: SchemaProps | undefined, path: string, unknown: string[]): void {
-  if (schema === undefined) return;
+  const keeps = keepsUnknown || schema?.[preserve] === true;
+  if (keeps && schema === undefined) return;
   if (Array.isArray(value)) {
-    for (const [i, item] of value.entries()) pruneKept(item, itemsOf(schema), `${path}[${i}]`, unknown);
-  } else if (isObject(value)) {
-    for (const key of Object.keys(value)) {
-      if (schema[embedded] && metaFields.has(key)) continue;
-      const property = propertyOf(schema, key);
-      if (property !== undefined) pruneValue(value[key], property, childPath(path, key), unknown);
-      else if (schema.additionalProperties !== undefined) {
-        pruneValue(value[key], additionalOf(schema), childPath(path, key), unknown);
-      }
+    for (const [i, item] of value.entries()) pruneValue(item, itemsOf(schema), `${path}[${i}]`, unknown, keeps);
+  }
+  if (!isObject(value)) return;
+  for (const key of Object.keys(value)) {
+    if (schema?.[embedded] && metaFields.has(key)) continue;
+    const own = fieldSchemaOf(schema, key);
+    if (own !== undefined || schema?.additionalProperties !== undefined)
+      pruneValue(value[key], own, childPath(path, key), unknown);
+    else if (!keeps) {
+      if (!metaFields.has(key) || path !== '') unknown.push(childPath(path, key));
+      delete value[key];
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Estimates the cost of a CRD's CEL validation rules. The CRD is refused if they are too expensive. */
 import type { Program } from '../cel/cel.ts';
 import { estimateCost } from '../cel/checking/cost-estimate.ts';
-import type { Shape } from '../cel/schema-shape.ts';
+import { requestBytesMax, type Shape } from '../cel/schema-shape.ts';
 import { forbidden, type FieldError } from '../meta/field-error.ts';
 import type { CompiledRule } from './compiled-rule.ts';
 import { additionalOf, itemsOf, type SchemaProps } from './schema-props.ts';
@@ -9,8 +9,6 @@ import { additionalOf, itemsOf, type SchemaProps } from './schema-props.ts';
 const ruleCostMax = 10_000_000;
 const schemaCostMax = 100_000_000;
 const worstShown = 4;
-const requestBytesMax = 3 * 1024 * 1024;
-const estimateRuleCost = ({ expr, checked }: Program, shape: Shape): number => estimateCost(expr, checked, shape);
 
 /** The error for a rule or schema whose estimated cost is `factor` times its limit. */
 const budgetError = (path: string, what: string, factor: number): FieldError => {
@@ -64,7 +62,7 @@ export class CostCheck {
     const errors: FieldError[] = [];
     const note = (one: Program | undefined, field: string, what: string, times: number): void => {
       if (one === undefined) return;
-      const cost = estimateRuleCost(one, shape) * times;
+      const cost = estimateCost(one.expr, one.checked, shape) * times;
       this.#costs.push({ path: `${path}.${field}`, cost });
       if (cost > ruleCostMax && !this.#stored.has(rule.rule)) {
         errors.push(budgetError(`${path}.${field}`, what, cost / ruleCostMax));

@@ -1,4 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
+import { getOwn } from '../meta/clone.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { goTypeOf } from '../apply/typed-error.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
@@ -25,7 +26,7 @@ export function setAtPath(object: Record<string, unknown>, path: string, value: 
   const last = parts.pop() as string;
   let at = object;
   for (const part of parts) {
-    const own = Object.hasOwn(at, part) ? at[part] : undefined;
+    const own = getOwn(at, part);
     const next = isObject(own) ? own : {};
     at[part] = next;
     at = next;

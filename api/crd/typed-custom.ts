@@ -1,5 +1,6 @@
 /** Converts structural schemas to the form that server-side apply needs. */
 import { lookupTable } from '../../base/lookup-table.ts';
+import { memoizedByObject } from '../../base/memoized.ts';
 import { tableSchema } from '../apply/table-schema.ts';
 import {
   atomicSchema,
@@ -32,19 +33,12 @@ const scalars = lookupTable<ScalarKind>({
   boolean: 'boolean',
 });
 
-const madeClosed = new WeakMap<SchemaProps, TypedSchema>();
-const madeOpen = new WeakMap<SchemaProps, TypedSchema>();
+const closedOf = memoizedByObject((schema: SchemaProps) => make(schema, false));
+const openOf = memoizedByObject((schema: SchemaProps) => make(schema, true));
 
 /** A schema is open to unknown fields if it or any schema above it has `x-kubernetes-preserve-unknown-fields`. */
-function typedOf(schema: SchemaProps, isParentOpen: boolean): TypedSchema {
-  const isOpen = isParentOpen || schema[preserve] === true;
-  const made = isOpen ? madeOpen : madeClosed;
-  const known = made.get(schema);
-  if (known !== undefined) return known;
-  const typed = make(schema, isOpen);
-  made.set(schema, typed);
-  return typed;
-}
+const typedOf = (schema: SchemaProps, isParentOpen: boolean): TypedSchema =>
+  isParentOpen || schema[preserve] === true ? openOf(schema) : closedOf(schema);
 
 function make(schema: SchemaProps, isOpen: boolean): TypedSchema {
   if (schema[intOrString]) return { scalar: 'untyped' };

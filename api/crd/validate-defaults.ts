@@ -8,16 +8,16 @@ import { prune } from './prune.ts';
 import { embedded, itemsOf, metaFields, type SchemaProps, schemasWithin } from './schema-props.ts';
 import { validateValue } from './value-validation.ts';
 
-const head = { apiVersion: 'validation/v1', kind: 'Validation' };
-
 /** Wraps a default value in its enclosing objects, because a metadata field can be validated only in a whole object. */
 type Surround = (value: unknown) => unknown;
+
+const withHead: Surround = (value) => ({ apiVersion: 'validation/v1', kind: 'Validation', ...(value as object) });
 
 /** Checks that the default values in a CRD's schema match that schema and have no unknown fields. */
 export function validateDefaults(schema: SchemaProps, path: string): FieldError[] {
   if (!schemasWithin(schema).some((one) => one.default !== undefined && one.default !== null)) return [];
   const root = { ...schema, [embedded]: true };
-  return visit(root, path, root, false, (value) => ({ ...head, ...(value as object) }));
+  return visit(root, path, root, false, withHead);
 }
 
 function visit(
@@ -29,7 +29,7 @@ function visit(
 ): FieldError[] {
   const isResource = schema[embedded] === true;
   const owner = isResource ? schema : root;
-  const around: Surround = isResource ? (value) => ({ ...head, ...(value as object) }) : surround;
+  const around: Surround = isResource ? withHead : surround;
   const isMeta = insideMeta && !isResource;
   const errors =
     schema.default === undefined || schema.default === null

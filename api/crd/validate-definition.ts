@@ -4,7 +4,7 @@ import { forbidden, invalid, required, type FieldError } from '../meta/field-err
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
-import { joinedMessages, oneOf } from '../validation/field-checks.ts';
+import { each, joinedMessages, oneOf } from '../validation/field-checks.ts';
 import { hasKnownReviewVersion } from '../validation/webhook-client.ts';
 import { validateApproval } from './approval.ts';
 import { isTrue } from './definition-status.ts';
@@ -102,8 +102,8 @@ function validateGroup(group: string): FieldError[] {
  * True if a field is equal in all versions. Kubernetes' internal form moves such a field directly under `spec`, so
  * errors name a path such as `spec.subresources`.
  */
-const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
-  versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
+const isShared = (versions: readonly Version[], field: keyof Version): boolean =>
+  versions.every((version) => deepEqual(version[field] ?? null, versions[0]?.[field] ?? null));
 
 /** Returns the versions in the form used in error messages, without their long schemas. */
 const goVersions = (versions: readonly Version[]): object[] | null =>
@@ -126,11 +126,6 @@ function validateVersions({ spec: { versions } }: Definition, old: Definition | 
   return errors;
 }
 
-const ofSchema = (version: Version): unknown => version.schema;
-const ofSubresources = (version: Version): unknown => version.subresources;
-const ofColumns = (version: Version): unknown => version.additionalPrinterColumns;
-const ofSelectable = (version: Version): unknown => version.selectableFields;
-
 function validateVersion(
   version: Version,
   i: number,
@@ -140,19 +135,17 @@ function validateVersion(
   const path = `spec.versions[${i}]`;
   const errors = joinedMessages(`${path}.name`, version.name, isDns1035Label(version.name));
   errors.push(...validateDeprecation(version, path));
-  if (!isShared(versions, ofSchema)) errors.push(...validateVersionSchema(version, `${path}.schema`, versions, old));
-  if (!isShared(versions, ofSubresources)) {
+  if (!isShared(versions, 'schema')) errors.push(...validateVersionSchema(version, `${path}.schema`, versions, old));
+  if (!isShared(versions, 'subresources')) {
     errors.push(...validateSubresources(version.subresources, `${path}.subresources`));
   }
-  if (!isShared(versions, ofColumns)) errors.push(...validateColumns(version, path));
-  if (!isShared(versions, ofSelectable)) errors.push(...validateSelectable(version, path, old));
+  if (!isShared(versions, 'additionalPrinterColumns')) errors.push(...validateColumns(version, path));
+  if (!isShared(versions, 'selectableFields')) errors.push(...validateSelectable(version, path, old));
   return errors;
 }
 
 const validateColumns = (version: Version, path: string): FieldError[] =>
-  (version.additionalPrinterColumns ?? []).flatMap((column, i) =>
-    validateColumn(column, `${path}.additionalPrinterColumns[${i}]`),
-  );
+  each(version.additionalPrinterColumns, `${path}.additionalPrinterColumns`, validateColumn);
 
 function validateSelectable(version: Version, path: string, old: Definition | undefined): FieldError[] {
   const { selectableFields = [] } = version;
@@ -168,10 +161,10 @@ function validateShared({ spec: { versions } }: Definition, old: Definition | un
   const [version] = versions;
   if (version === undefined) return [];
   return [
-    ...(isShared(versions, ofSchema) ? validateVersionSchema(version, 'spec.validation', versions, old) : []),
-    ...(isShared(versions, ofSubresources) ? validateSubresources(version.subresources, 'spec.subresources') : []),
-    ...(isShared(versions, ofColumns) ? validateColumns(version, 'spec') : []),
-    ...(isShared(versions, ofSelectable) ? validateSelectable(version, 'spec', old) : []),
+    ...(isShared(versions, 'schema') ? validateVersionSchema(version, 'spec.validation', versions, old) : []),
+    ...(isShared(versions, 'subresources') ? validateSubresources(version.subresources, 'spec.subresources') : []),
+    ...(isShared(versions, 'additionalPrinterColumns') ? validateColumns(version, 'spec') : []),
+    ...(isShared(versions, 'selectableFields') ? validateSelectable(version, 'spec', old) : []),
   ];
 }
 

@@ -36,16 +36,13 @@ function validateSimplePath(text: string, path: string): FieldError[] {
   return text.startsWith('.') ? [] : [invalid(path, text, 'must be a simple json path starting with .')];
 }
 
-function validateScalePath(
-  text: string | undefined,
-  path: string,
-  under: readonly string[],
-  why: string,
-): FieldError[] {
+/** `parents` are the top-level fields that the path may point into. */
+function validateScalePath(text: string | undefined, path: string, ...parents: string[]): FieldError[] {
   if (!text) return [required(path)];
   const errors = validateSimplePath(text, path);
   if (errors.length > 0) return errors;
-  return under.some((prefix) => text.startsWith(prefix)) ? [] : [invalid(path, text, why)];
+  const why = `should be a json path under ${parents.length > 1 ? 'either ' : ''}${parents.join(' or ')}`;
+  return parents.some((parent) => text.startsWith(`${parent}.`)) ? [] : [invalid(path, text, why)];
 }
 
 export function validateSubresources(subresources: CustomResourceSubresources | undefined, path: string): FieldError[] {
@@ -54,26 +51,9 @@ export function validateSubresources(subresources: CustomResourceSubresources | 
   const at = `${path}.scale`;
   const selector = scale.labelSelectorPath;
   return [
-    ...validateScalePath(
-      scale.specReplicasPath,
-      `${at}.specReplicasPath`,
-      ['.spec.'],
-      'should be a json path under .spec',
-    ),
-    ...validateScalePath(
-      scale.statusReplicasPath,
-      `${at}.statusReplicasPath`,
-      ['.status.'],
-      'should be a json path under .status',
-    ),
-    ...(selector
-      ? validateScalePath(
-          selector,
-          `${at}.labelSelectorPath`,
-          ['.spec.', '.status.'],
-          'should be a json path under either .spec or .status',
-        )
-      : []),
+    ...validateScalePath(scale.specReplicasPath, `${at}.specReplicasPath`, '.spec'),
+    ...validateScalePath(scale.statusReplicasPath, `${at}.statusReplicasPath`, '.status'),
+    ...(selector ? validateScalePath(selector, `${at}.labelSelectorPath`, '.spec', '.status') : []),
   ];
 }
 
