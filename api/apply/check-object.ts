@@ -2,7 +2,7 @@
 import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { itemElement, ListItemError } from './list-items.ts';
-import { fieldElement, type PathElement } from './path-element.ts';
+import { elementText, fieldElement, type PathElement } from './path-element.ts';
 import { goDetailed, goTypeOf, TypedError, typedProblem, type TypedProblem } from './typed-error.ts';
 import {
   kindOfValue,
@@ -86,16 +86,12 @@ class Walk {
           this.#problem(`element ${i}: ${error.message}`);
           return;
         }
-        if (seen.has(element) && !this.#allowDuplicates) this.#duplicate(element);
+        if (seen.has(element) && !this.#allowDuplicates)
+          this.#problem(`duplicate entries for key ${elementText(element)}`);
         seen.add(element);
       }
       this.#visitChild(element, item, schema.element());
     }
-  }
-
-  #duplicate(element: PathElement): void {
-    const { path } = typedProblem([element], '');
-    this.#problem(`duplicate entries for key ${path}`);
   }
 }
 

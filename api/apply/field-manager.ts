@@ -6,6 +6,7 @@
 import { withFields } from '../../base/with-fields.ts';
 import { isObject } from '../../base/json-object.ts';
 import { clone } from '../meta/clone.ts';
+import { compareText } from '../meta/go-text.ts';
 import { newBadRequest, StatusError } from '../meta/status.ts';
 import { parseGroupVersion } from '../schema/schema.ts';
 import type { ManagedFieldsEntry } from '../types/meta-v1.ts';
@@ -157,7 +158,7 @@ function capped(managed: Managed): Managed {
   let count = updaters.length;
   if (count <= updateManagersMax) return managed;
   const timeOf = (id: ManagerId): string => times.get(id) ?? '';
-  updaters.sort((a, b) => (timeOf(a) === timeOf(b) ? (a < b ? -1 : 1) : timeOf(a) < timeOf(b) ? -1 : 1));
+  updaters.sort((a, b) => compareText(timeOf(a), timeOf(b)) || compareText(a, b));
   const firstOf = new Map<string, ManagerId>();
   for (const id of updaters) {
     if (count <= updateManagersMax) break;

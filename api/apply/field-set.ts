@@ -21,7 +21,7 @@ export interface GrowingFieldSet {
 }
 
 export const self = '.';
-const leaf: FieldSet = Object.freeze({});
+export const leaf: FieldSet = Object.freeze({});
 export const emptySet: FieldSet = leaf;
 
 export function isEmptySet(set: FieldSet): boolean {
@@ -38,15 +38,13 @@ export function hasBelow(node: FieldSet): boolean {
   return false;
 }
 
-const at = (node: FieldSet, element: PathElement): FieldSet | undefined =>
+export const childOf = (node: FieldSet, element: PathElement): FieldSet | undefined =>
   Object.hasOwn(node, element) ? node[element] : undefined;
-
-export { at as childOf };
 
 export function hasPath(set: FieldSet, path: readonly PathElement[]): boolean {
   let node: FieldSet | undefined = set;
   for (const element of path) {
-    node = at(node, element);
+    node = childOf(node, element);
     if (node === undefined) return false;
   }
   return path.length > 0 && isMember(node);
@@ -89,7 +87,7 @@ function combined(a: FieldSet, keep: (node: FieldSet, element: PathElement) => F
  */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
-    const other = at(b, element);
+    const other = childOf(b, element);
     if (other === undefined) return node;
     return nodeOf(isMember(node) && !isMember(other), difference(node, other));
   });
@@ -98,7 +96,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
 /** Returns the members of `a` that are neither in `b` nor below one of its members. */
 export function recursiveDifference(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
-    const other = at(b, element);
+    const other = childOf(b, element);
     if (other === undefined) return node;
     if (isMember(other)) return undefined;
     return nodeOf(isMember(node), recursiveDifference(node, other));
@@ -107,7 +105,7 @@ export function recursiveDifference(a: FieldSet, b: FieldSet): FieldSet {
 
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
-    const other = at(b, element);
+    const other = childOf(b, element);
     if (other === undefined) return undefined;
     if (node === other) return node;
     return nodeOf(isMember(node) && isMember(other), intersection(node, other));
@@ -121,7 +119,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   for (const element in a) {
     if (element === self) continue;
     const node = a[element] as FieldSet;
-    const other = at(b, element);
+    const other = childOf(b, element);
     if (other === undefined || other === node) result[element] = node;
     else result[element] = nodeOf(isMember(node) || isMember(other), union(below(node), below(other))) ?? leaf;
   }

@@ -1,5 +1,5 @@
 /** Adapts the field sets of server-side apply to a schema. */
-import { hasBelow, isMember, self, type FieldSet, type GrowingFieldSet } from './field-set.ts';
+import { hasBelow, isMember, leaf, self, type FieldSet, type GrowingFieldSet } from './field-set.ts';
 import {
   isDeduced,
   kindOfValue,
@@ -8,8 +8,6 @@ import {
   type MapSchema,
   type TypedSchema,
 } from './typed-schema.ts';
-
-const leaf: FieldSet = Object.freeze({});
 
 function schemaBelow(schema: TypedSchema | undefined, element: string): TypedSchema | undefined {
   if (schema === undefined) return undefined;

@@ -1,18 +1,13 @@
 /** Converts the table of built-in API types to the schemas that server-side apply uses. */
+import { memoized } from '../../base/memoized.ts';
 import { schemaOf, structOf, type GroupVersionKind, type SchemaField, type TypeNode } from '../schema/schema.ts';
 import type { FieldFact } from '../schema/table.ts';
 import { atomicSchema, deducedSchema, type ListSchema, type MapSchema, type TypedSchema } from './typed-schema.ts';
 
-const structs = new Map<string, TypedSchema>();
-
 /** The schema of a struct by its full name, e.g. `io.k8s.api.core.v1.Pod`. */
-export function tableSchema(typeName: string): TypedSchema {
-  const known = structs.get(typeName);
-  if (known !== undefined) return known;
-  const made: TypedSchema = { map: structMap(typeName, structOf(typeName).atomic) };
-  structs.set(typeName, made);
-  return made;
-}
+export const tableSchema = memoized(Infinity, (typeName: string): TypedSchema => ({
+  map: structMap(typeName, structOf(typeName).atomic),
+}));
 
 /** Returns undefined for an unknown kind. */
 export function tableSchemaOf(gvk: GroupVersionKind): TypedSchema | undefined {
@@ -53,25 +48,14 @@ function keyDefault({ node, fact }: SchemaField): unknown {
   return fact.omitempty || fact.pointer ? undefined : zeros[node.kind];
 }
 
-const atomic = new Map<string, TypedSchema>();
+/** Returns a struct's schema with `atomic` set as given, for fields that override the struct's own setting. */
+const structAs = (typeName: string, atomic: boolean): TypedSchema =>
+  structOf(typeName).atomic === atomic ? tableSchema(typeName) : overridden(typeName);
 
-/** Returns a struct's schema with `atomic` set to `isAtomic`, for fields that override the struct's own setting. */
-function structAs(typeName: string, isAtomic: boolean): TypedSchema {
-  const own = tableSchema(typeName);
-  if (own.map?.atomic === isAtomic) return own;
-  const key = `${isAtomic ? 'atomic' : 'granular'} ${typeName}`;
-  const known = atomic.get(key);
-  if (known !== undefined) return known;
-  const made: TypedSchema = { map: structMap(typeName, isAtomic) };
-  atomic.set(key, made);
-  return made;
-}
+const overridden = memoized(Infinity, (typeName: string): TypedSchema => ({
+  map: structMap(typeName, !structOf(typeName).atomic),
+}));
 
-const anything: TypedSchema = {
-  scalar: 'untyped',
-  list: { associative: false, keys: [], element: () => atomicSchema },
-  map: { ...(deducedSchema.map as MapSchema) },
-};
 const anyMap: TypedSchema = { map: deducedSchema.map };
 const scalarSchemas = {
   string: { scalar: 'string' },
@@ -101,6 +85,7 @@ function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
     }
     case 'string':
     case 'bytes':
+    case 'duration':
       return scalarSchemas.string;
     case 'bool':
       return scalarSchemas.boolean;
@@ -112,11 +97,10 @@ function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
       return atomicSchema;
     case 'any':
     case 'schemaOr':
-      return anything;
+      return deducedSchema;
     case 'fieldsV1':
-      return node.go === 'v1.JSON' ? anything : anyMap;
-    case 'duration':
-      return scalarSchemas.string;
+      return node.go === 'v1.JSON' ? deducedSchema : anyMap;
+
     default:
       return scalarSchemas.untyped;
   }

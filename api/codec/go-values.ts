@@ -3,6 +3,7 @@
  * this form, so that our responses match kube-apiserver's. Null or empty optional fields are left out, but an empty
  * struct (`status: {}`) and an empty required list (`containers: null`) are written.
  */
+import { memoizedByObject } from '../../base/memoized.ts';
 import { structOf, type SchemaField, type StructSchema, type TypeNode } from '../schema/schema.ts';
 
 /** Marks a field that Go leaves out of the JSON. */
@@ -65,21 +66,13 @@ export function fieldValue(field: SchemaField, value: unknown): unknown {
   return isEmpty(is) ? omitted : is;
 }
 
-/** Caches, for each struct, the fields that Go writes even if they are unset. */
-const alwaysWritten = new WeakMap<StructSchema, SchemaField[]>();
-
-function writtenFields(schema: StructSchema): SchemaField[] {
-  const known = alwaysWritten.get(schema);
-  if (known !== undefined) return known;
-  const fields: SchemaField[] = [];
-  // caching `fields` before it is filled is safe, because no struct contains itself in a field that is always written
-  alwaysWritten.set(schema, fields);
-  for (const field of schema.fields.values()) {
-    if (schema.hasTypeMeta && (field.name === 'apiVersion' || field.name === 'kind')) continue;
-    if (fieldValue(field, undefined) !== omitted) fields.push(field);
-  }
-  return fields;
-}
+/** Returns the fields that Go writes even if they are unset. */
+const writtenFields = memoizedByObject((schema: StructSchema): SchemaField[] =>
+  [...schema.fields.values()].filter((field) => {
+    if (schema.hasTypeMeta && (field.name === 'apiVersion' || field.name === 'kind')) return false;
+    return fieldValue(field, undefined) !== omitted;
+  }),
+);
 
 /** Adds fields that Go always writes. Changes and returns `object`. */
 export function finishStruct(schema: StructSchema, object: Record<string, unknown>): Record<string, unknown> {

@@ -91,8 +91,7 @@ function readInto(
 ): void {
   if (node.kind === 'list' && !node.wrapped) {
     const list = (raw[name] ??= []) as unknown[];
-    const packed =
-      wireType === 2 && /^(?:u?int|bool|float)/.test(node.element.kind) && node.element.kind !== 'intOrString';
+    const packed = wireType === 2 && wireTypeOf(node.element) !== 2;
     if (!packed) list.push(readValue(reader, node.element, wireType, embedded, depth));
     else {
       const end = reader.uint32() + reader.pos;
