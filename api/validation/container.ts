@@ -41,8 +41,7 @@ function validatePorts(container: Container, path: string): FieldError[] {
     if (port.name) {
       const messages = isPortName(port.name);
       if (messages.length > 0) errors.push(...named(`${at}.name`, port.name, messages));
-      else if (names.has(port.name)) errors.push(duplicate(`${at}.name`, port.name));
-      else names.add(port.name);
+      else errors.push(...unique(names, `${at}.name`, port.name));
     }
     if (!port.containerPort) errors.push(required(`${at}.containerPort`));
     else errors.push(...portNumber(`${at}.containerPort`, port.containerPort));

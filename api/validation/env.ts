@@ -1,4 +1,5 @@
 /** Validates environment variables and their sources. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { invalid, notFound, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isConfigMapKey, isEnvVarName, isQualifiedName, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
@@ -126,19 +127,16 @@ export function validateFieldRef(ref: ObjectFieldSelector, allowed: readonly str
   return allowed.includes(field) ? [] : [notSupported(`${path}.fieldPath`, field, allowed)];
 }
 
-const divisors: Record<string, [allowed: readonly string[], why: string]> = {};
 const units = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
-for (const [suffix, displayName] of [
-  ['memory', 'memory'],
-  ['ephemeral-storage', 'local ephemeral storage'],
-] as const) {
-  divisors[suffix] = [
-    units,
-    `only divisor's values ${units.join(', ')} are supported with the ${displayName} resource`,
-  ];
-}
-divisors['cpu'] = [['1m', '1'], "only divisor's values 1m and 1 are supported with the cpu resource"];
-divisors['hugepages'] = [units, `only divisor's values ${units.join(', ')} are supported with the hugepages resource`];
+const unitsOnly = (resource: string): string =>
+  `only divisor's values ${units.join(', ')} are supported with the ${resource} resource`;
+
+const divisors = lookupTable<[allowed: readonly string[], why: string]>({
+  cpu: [['1m', '1'], "only divisor's values 1m and 1 are supported with the cpu resource"],
+  memory: [units, unitsOnly('memory')],
+  'ephemeral-storage': [units, unitsOnly('local ephemeral storage')],
+  hugepages: [units, unitsOnly('hugepages')],
+});
 
 export function validateResourceFieldRef(ref: ResourceFieldSelector, path: string, inVolume: boolean): FieldError[] {
   const errors: FieldError[] = [];
@@ -151,7 +149,7 @@ export function validateResourceFieldRef(ref: ResourceFieldSelector, path: strin
   const divisor = ref.divisor ?? '0';
   if (parseQuantity(divisor).nano === 0n) return errors;
   const kind = huge ? 'hugepages' : (ref.resource ?? '').replace(/^(?:limits|requests)\./, '');
-  const rule = Object.hasOwn(divisors, kind) ? divisors[kind] : undefined;
+  const rule = divisors[kind];
   if (rule !== undefined && !rule[0].includes(divisor)) errors.push(invalid(`${path}.divisor`, ref.resource, rule[1]));
   return errors;
 }

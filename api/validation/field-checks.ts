@@ -128,6 +128,10 @@ export function localNonReservedPath(path: string, value: string): FieldError[] 
   return [...localPath(path, value), ...(reserved ? [invalid(path, value, "must not start with '..'")] : [])];
 }
 
+/** Checks the required path of a file that the kubelet writes into a volume. */
+export const requiredFilePath = (path: string, value: string | undefined): FieldError[] =>
+  value ? localNonReservedPath(path, value) : [required(path)];
+
 /** Checks the `expirationSeconds` of a service account token. */
 export function tokenLifetime(path: string, seconds: number): FieldError[] {
   if (seconds < 600) return [invalid(path, seconds, 'may not specify a duration less than 10 minutes')];

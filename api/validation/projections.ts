@@ -3,7 +3,7 @@ import { invalid, notSupported, required, type FieldError } from '../meta/field-
 import { validateLabelSelector } from '../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../types/core-v1.ts';
-import { localNonReservedPath, requiredText } from './field-checks.ts';
+import { localNonReservedPath, requiredFilePath } from './field-checks.ts';
 import { lifetimeSecondsMaxOf, lifetimeSecondsMin, validateSignerName } from './signer-name.ts';
 import { validateUserAnnotations } from './user-annotations.ts';
 
@@ -33,11 +33,7 @@ export function validateTrustBundle(bundle: ClusterTrustBundleProjection, path: 
     errors.push(...validateSignerName(`${path}.signerName`, signerName));
     errors.push(...validateLabelSelector(labelSelector, `${path}.labelSelector`));
   }
-  return [
-    ...errors,
-    ...requiredText(`${path}.path`, bundle.path),
-    ...localNonReservedPath(`${path}.path`, bundle.path ?? ''),
-  ];
+  return [...errors, ...requiredFilePath(`${path}.path`, bundle.path)];
 }
 
 export function validatePodCertificate(certificate: PodCertificateProjection, path: string): FieldError[] {

@@ -8,9 +8,9 @@ import { validateFieldRef, validateResourceFieldRef, volumeFields } from './env.
 import {
   each,
   fileMode,
-  localNonReservedPath,
   localPath,
   pullPolicy,
+  requiredFilePath,
   requiredLabel,
   requiredText,
   tokenLifetime,
@@ -22,13 +22,12 @@ import * as sources from './volume-sources.ts';
 const validateItems = (items: KeyToPath[] | undefined, path: string): FieldError[] =>
   each(items, `${path}.items`, (item, at) => [
     ...requiredText(`${at}.key`, item.key),
-    ...requiredText(`${at}.path`, item.path),
-    ...localNonReservedPath(`${at}.path`, item.path ?? ''),
+    ...requiredFilePath(`${at}.path`, item.path),
     ...fileMode(`${at}.mode`, item.mode),
   ]);
 
 function validateDownwardFile(file: DownwardAPIVolumeFile, path: string): FieldError[] {
-  const errors = [...requiredText(`${path}.path`, file.path), ...localNonReservedPath(`${path}.path`, file.path ?? '')];
+  const errors = requiredFilePath(`${path}.path`, file.path);
   if (file.fieldRef) {
     errors.push(...validateFieldRef(file.fieldRef, volumeFields, `${path}.fieldRef`));
     if (file.resourceFieldRef) {
@@ -69,8 +68,7 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
     if (token) {
       found++;
       errors.push(...tokenLifetime(`${at}.serviceAccountToken.expirationSeconds`, token.expirationSeconds ?? 0));
-      if (!token.path) errors.push(required(`${path}.path`));
-      else errors.push(...localNonReservedPath(`${path}.path`, token.path));
+      errors.push(...requiredFilePath(`${path}.path`, token.path));
     }
     const bundle = projection.clusterTrustBundle;
     if (bundle) {
