@@ -12,7 +12,7 @@ import { webSocketToken } from './web-socket-token.ts';
  * the next authenticator is tried.
  */
 export interface TokenAuthenticator {
-  authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;
+  authenticateToken(token: string): Promise<User | undefined> | User | undefined;
   /** checks a token for the `wanted` audiences; without this method, a token is valid for every audience */
   reviewToken?(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined>;
 }

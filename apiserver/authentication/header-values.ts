@@ -1,4 +1,5 @@
 import { addToGroup } from '../../base/grouped.ts';
+import { memoizedByObject } from '../../base/memoized.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
 /** Decodes a header value as UTF-8, because Node.js decodes it as Latin-1. */
@@ -9,19 +10,13 @@ function decoded(value: string): string {
 }
 
 /** An index of the header lines of each request, because some requests have thousands of headers. */
-const linesOf = new WeakMap<readonly string[], Map<string, string[]>>();
-
-function linesByName(rawHeaders: readonly string[]): Map<string, string[]> {
-  let lines = linesOf.get(rawHeaders);
-  if (lines === undefined) {
-    lines = new Map();
-    for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
-      addToGroup(lines, (rawHeaders[i] ?? '').toLowerCase(), rawHeaders[i + 1] ?? '');
-    }
-    linesOf.set(rawHeaders, lines);
+const linesByName = memoizedByObject((rawHeaders: readonly string[]) => {
+  const lines = new Map<string, string[]>();
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
+    addToGroup(lines, (rawHeaders[i] ?? '').toLowerCase(), rawHeaders[i + 1] ?? '');
   }
   return lines;
-}
+});
 
 /**
  * Returns a header's values. If the transport provides raw headers, each header line is one value, even if it contains

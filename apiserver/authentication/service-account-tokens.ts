@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, randomUUID } from 'node:crypto';
+import { tokenLifetime } from '../../api/validation/field-checks.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
-import { type FieldError, invalid } from '../../api/meta/field-error.ts';
 import { newBadRequest, newConflict, newInvalid, newNotFound } from '../../api/meta/status.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { BoundObjectReference, TokenRequestSpec } from '../../api/types/authentication-v1.ts';
@@ -56,8 +56,7 @@ export interface ServiceAccountTokenOptions extends ServiceAccountKeys {
 
 const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
 const defaultSeconds = 3600;
-const minimumSeconds = 600;
-const maximumSeconds = 2 ** 32;
+
 /**
  * The lifetime that the ServiceAccount admission plugin sets for pod tokens. The seven extra seconds distinguish these
  * tokens from those that a user requests for one hour.
@@ -77,18 +76,6 @@ const publicKeysOf = (pem: string): KeyObject[] =>
 
 const isStringList = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'string');
-
-function validate(spec: TokenRequestSpec): FieldError[] {
-  const expirationSeconds = spec.expirationSeconds ?? defaultSeconds;
-  const path = 'spec.expirationSeconds';
-  if (expirationSeconds < minimumSeconds) {
-    return [invalid(path, expirationSeconds, 'may not specify a duration less than 10 minutes')];
-  }
-  if (expirationSeconds > maximumSeconds) {
-    return [invalid(path, expirationSeconds, 'may not specify a duration larger than 2^32 seconds')];
-  }
-  return [];
-}
 
 export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #options: ServiceAccountTokenOptions;
@@ -183,7 +170,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const key = this.#signingKey;
     if (key === undefined) throw newBadRequest('this server has no key to sign tokens');
     const spec = (request['spec'] ?? {}) as TokenRequestSpec;
-    const errors = validate(spec);
+    const errors = tokenLifetime('spec.expirationSeconds', spec.expirationSeconds ?? defaultSeconds);
     if (errors.length > 0) throw newInvalid({ group: 'authentication.k8s.io', kind: 'TokenRequest' }, '', errors);
     const account = await this.#options.store.getNow('', 'serviceaccounts', namespace, name);
     if (account === undefined) throw newNotFound({ group: '', resource: 'serviceaccounts' }, name);

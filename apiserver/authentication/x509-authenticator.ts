@@ -15,8 +15,7 @@ interface CertificateUser {
 }
 
 /** Returns the values of a subject attribute. Node.js gives a string for one value, and an array for several. */
-const valuesOf = (value: string | string[] | undefined): string[] =>
-  value === undefined ? [] : Array.isArray(value) ? value : [value];
+const valuesOf = (value: string | string[] | undefined): string[] => [value ?? []].flat();
 
 export const isForClients = ({ ext_key_usage: usages }: DetailedPeerCertificate): boolean =>
   usages === undefined || usages.includes(clientAuthUsage);
