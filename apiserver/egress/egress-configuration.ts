@@ -12,7 +12,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { egressShape, unknownFields } from '../../api/meta/configuration-shapes.ts';
 import { expectKind } from '../../api/codec/expect-kind.ts';
 import { decodeShape, type Decoded } from '../../base/json-shape.ts';
-import { withoutBrackets } from '../../base/net/host-port.ts';
+import { addressOf } from '../../base/net/host-port.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { ConnectProxy, Destination, EgressSelector, ProxyTls } from './egress-selector.ts';
 
@@ -109,13 +109,7 @@ function connectionOf({ connection = {} }: Selection): ConnectProxy | 'direct' {
   const { tcp = {}, uds } = connection.transport ?? {};
   if (uds?.udsName) return { socketPath: uds.udsName };
   const { url = '', tlsConfig = {} } = tcp;
-  const { protocol, hostname, port } = new URL(url);
-  const isTls = protocol === 'https:';
-  return {
-    host: withoutBrackets(hostname),
-    port: Number(port || (isTls ? 443 : 80)),
-    ...(isTls && { tls: tlsOf(tlsConfig) }),
-  };
+  return { ...addressOf(url), ...(url.startsWith('https:') && { tls: tlsOf(tlsConfig) }) };
 }
 
 function selectionsIn(document: unknown): readonly Selection[] {

@@ -18,9 +18,8 @@ import { chosenContainer } from './pod-container.ts';
 /** how much of a kubelet's error response is read */
 const errorBytesMax = 50_000;
 
-export async function podOf({ ctx, entry, storage }: ResourceRequest): Promise<Pod> {
-  const { namespace, name } = ctx.info;
-  const found = await storage.store.read(keyOf(entry, storage.prefix, namespace, name));
+export async function podOf({ ctx, entry, storage }: ResourceRequest, name = ctx.info.name): Promise<Pod> {
+  const found = await storage.store.read(keyOf(entry, storage.prefix, ctx.info.namespace, name));
   if (found === undefined) throw newNotFound(groupResourceOf(entry), name);
   return found.object;
 }
@@ -50,7 +49,7 @@ export async function podLog(request: ResourceRequest): Promise<void> {
     unchecked: query.insecureSkipTlsVerifyBackend,
   });
   if (answer.statusCode < 200 || answer.statusCode > 206) {
-    throw refusal(answer.statusCode, await beginningOf(answer.body), name);
+    throw refusal(answer.statusCode, await beginningOf(answer.body, errorBytesMax), name);
   }
   const offered = offeredProtocols(ctx);
   if (offered !== undefined) {
@@ -68,15 +67,16 @@ export async function podLog(request: ResourceRequest): Promise<void> {
   stream.end();
 }
 
-async function beginningOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+/** Reads the start of a kubelet's error response. */
+export async function beginningOf(body: AsyncIterable<Uint8Array>, bytesMax: number): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of body) {
     chunks.push(chunk);
     bytes += chunk.length;
-    if (bytes >= errorBytesMax) break;
+    if (bytes >= bytesMax) break;
   }
-  return Buffer.concat(chunks).toString('utf8', 0, errorBytesMax);
+  return Buffer.concat(chunks).toString('utf8', 0, bytesMax);
 }
 
 /** Converts a kubelet's error as kube-apiserver does. */

@@ -1,6 +1,7 @@
 /** Handles pods/exec, attach and portforward: authorizes the request, and then connects the client to the kubelet. */
 import { createWebSocketStream } from 'ws';
 import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import { joinStreams, type UpgradeRequest, type Upgraded } from '../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Egress } from '../egress/egress.ts';
@@ -18,7 +19,7 @@ import {
   tunnelProtocol,
 } from '../streams/web-sockets.ts';
 import { chosenContainer } from './pod-container.ts';
-import { kubeletsOf, podOf } from './pod-log.ts';
+import { beginningOf, kubeletsOf, podOf } from './pod-log.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 
 const answerTimeoutMs = 30_000;
@@ -31,7 +32,9 @@ async function mayCreate({ ctx, services }: ResourceRequest): Promise<void> {
   if (ctx.info.verb !== 'create') await services.authorize(ctx, 'create');
 }
 
-async function targetOf(request: ResourceRequest, path: string, nodeName: string): Promise<Target> {
+async function targetOf(request: ResourceRequest, path: string, pod: Pod): Promise<Target> {
+  const nodeName = pod.spec?.nodeName;
+  if (!nodeName) throw newBadRequest(`pod ${request.ctx.info.name} does not have a host assigned`);
   const kubelets = kubeletsOf(request);
   const { host, port } = await kubelets.locate(nodeName);
   return {
@@ -40,11 +43,6 @@ async function targetOf(request: ResourceRequest, path: string, nodeName: string
     timeoutMs: answerTimeoutMs,
     signal: request.ctx.signal,
   };
-}
-
-function nodeNameOf(nodeName: string | undefined, podName: string): string {
-  if (!nodeName) throw newBadRequest(`pod ${podName} does not have a host assigned`);
-  return nodeName;
 }
 
 const command =
@@ -58,7 +56,7 @@ const command =
     const pod = await podOf(request);
     const container = chosenContainer(pod, options.container);
     const path = `/${what}/${namespace}/${name}/${container}?${kubeletQuery(options)}`;
-    const target = await targetOf(request, path, nodeNameOf(pod.spec?.nodeName, name));
+    const target = await targetOf(request, path, pod);
     if (ctx.upgrade === undefined) throw newBadRequest('Upgrade request required');
     if (offeredProtocols(ctx)?.includes(remoteCommandProtocol) === true) await translate(request, target, options);
     else await passUpgrade(ctx, request.services.egress, target);
@@ -96,11 +94,7 @@ async function dialSpdy(egress: Egress, target: Target, protocol: string): Promi
   };
   const answer = await egress.dialUpgrade({ ...target, method: 'POST', headers });
   if (answer.kind === 'upgraded') return answer;
-  let text = '';
-  for await (const chunk of answer.body as AsyncIterable<Buffer>) {
-    text += chunk.toString();
-    if (text.length > refusalBytesMax) break;
-  }
+  const text = await beginningOf(answer.body, refusalBytesMax);
   throw new Error(`unable to upgrade connection: ${text.trim()}`);
 }
 
@@ -123,7 +117,7 @@ export const podPortForward: VerbHandler = async (request) => {
   const ports = options.ports.join(',');
   const query = ports === '' ? '' : `?${new URLSearchParams({ port: ports }).toString()}`;
   const path = `/portForward/${namespace}/${name}${query}`;
-  const target = await targetOf(request, path, nodeNameOf(pod.spec?.nodeName, name));
+  const target = await targetOf(request, path, pod);
   if (ctx.upgrade === undefined) throw newBadRequest('Upgrade request required');
   const protocol = tunnelProtocol(offeredProtocols(ctx) ?? []);
   if (protocol === undefined) await passUpgrade(ctx, request.services.egress, target);

@@ -9,7 +9,7 @@ import { hostPort } from '../../base/net/host-port.ts';
 import { systemRandom } from '../../base/random.ts';
 import { keyOf } from '../registry/resource-names.ts';
 import { type ResourceRequest } from '../endpoints/resource-request.ts';
-import { kubeletsOf } from './pod-log.ts';
+import { kubeletsOf, podOf } from './pod-log.ts';
 import { pod } from '../../api/kinds/core/pod.ts';
 import { endpointSlice } from '../../api/kinds/discovery/endpoint-slice.ts';
 
@@ -84,12 +84,11 @@ export function isPodAddress(address: string): boolean {
 
 const unreachable = (why: string): StatusError => newServiceUnavailable(`error trying to reach service: ${why}`);
 
-export async function podTarget({ ctx, entry, storage, services }: ResourceRequest): Promise<ProxyTarget> {
+export async function podTarget(request: ResourceRequest): Promise<ProxyTarget> {
+  const { ctx, services } = request;
   const { scheme, name, port } = named('pod', ctx.info.name);
   checkPort(port);
-  const found = await storage.store.read(keyOf(entry, storage.prefix, ctx.info.namespace, name));
-  if (found === undefined) throw newNotFound({ group: '', resource: 'pods' }, name);
-  const { spec, status } = found.object as unknown as Pod;
+  const { spec, status } = await podOf(request, name);
   const declared = spec?.containers?.find(({ ports }) => (ports?.length ?? 0) > 0)?.ports?.[0]?.containerPort;
   const address = status?.podIPs?.[0]?.ip ?? status?.podIP ?? '';
   const targetRef = { kind: 'Pod', name, namespace: ctx.info.namespace };
