@@ -5,11 +5,8 @@ import { EtcdError, type EtcdErrorKind, type KeyValue } from './etcd-client.ts';
 import { isCallFailure } from './etcd-transport.ts';
 
 const decoder = new TextDecoder();
-export const utf8 = {
-  // TextEncoder would allocate new memory for each key; a Buffer comes from a pool
-  encode: (text: string): Uint8Array => Buffer.from(text),
-  decode: (bytes: Uint8Array): string => decoder.decode(bytes),
-};
+/** TextEncoder would allocate new memory for each key; a Buffer comes from a pool. */
+export const keyBytes = (key: string): Uint8Array => Buffer.from(key);
 
 export interface WireRangeResponse {
   header: { revision: number } | undefined;

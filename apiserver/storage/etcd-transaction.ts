@@ -1,5 +1,5 @@
 import type { GuardedWrite, Operation, RangeGuard } from './etcd-client.ts';
-import { txnRequest, utf8 } from './etcd-messages.ts';
+import { keyBytes, txnRequest } from './etcd-messages.ts';
 
 const isEqual = 0;
 const isLess = 2;
@@ -15,9 +15,9 @@ const nestedWidth = 32;
 const topWidth = 64;
 
 function wireOperation(operation: Operation): object {
-  if ('delete' in operation) return { requestDeleteRange: { key: utf8.encode(operation.delete.key) } };
+  if ('delete' in operation) return { requestDeleteRange: { key: keyBytes(operation.delete.key) } };
   const { key, value, lease } = operation.put;
-  return { requestPut: { key: utf8.encode(key), value, lease: BigInt(lease ?? 0) } };
+  return { requestPut: { key: keyBytes(key), value, lease: BigInt(lease ?? 0) } };
 }
 
 /** Groups many operations into nested transactions. They still happen together, at one revision. */
@@ -33,8 +33,8 @@ function nested(operations: object[], widthMax: number): object[] {
 const wireRangeGuard = ({ key, rangeEnd, revision }: RangeGuard): object => ({
   result: isLess,
   target: targetMod,
-  key: utf8.encode(key),
-  rangeEnd: utf8.encode(rangeEnd),
+  key: keyBytes(key),
+  rangeEnd: keyBytes(rangeEnd),
   modRevision: revision + 1,
 });
 
@@ -43,13 +43,13 @@ export function encodeWrite({ guards, rangeGuard, operations, keysOnly }: Guarde
   const compare: object[] = guards.map(({ key, modRevision }) => ({
     result: isEqual,
     target: targetMod,
-    key: utf8.encode(key),
+    key: keyBytes(key),
     modRevision,
   }));
   if (rangeGuard !== undefined) compare.push(wireRangeGuard(rangeGuard));
   return txnRequest.encode({
     compare,
     success: nested(operations.map(wireOperation), operationsMax),
-    failure: guards.map(({ key }) => ({ requestRange: { key: utf8.encode(key), keysOnly } })),
+    failure: guards.map(({ key }) => ({ requestRange: { key: keyBytes(key), keysOnly } })),
   });
 }

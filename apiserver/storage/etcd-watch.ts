@@ -6,7 +6,7 @@ import { EtcdError, prefixEnd, type StoreEvent, type StoreWatch, type WatchObser
 import type { EtcdEndpoints } from './etcd-endpoints.ts';
 import type { EtcdStream } from './etcd-transport.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';
-import { keyValueOf, utf8 } from './etcd-messages.ts';
+import { keyBytes, keyValueOf } from './etcd-messages.ts';
 
 interface WatchResponse {
   header: { revision: number } | undefined;
@@ -100,8 +100,8 @@ export class EtcdWatch implements StoreWatch {
     this.#stream = stream;
     this.#cancelTimer = systemClock.after(createTimeoutMs, () => this.#lost(stream, 'not acknowledged in time'));
     const createRequest = {
-      key: utf8.encode(this.#prefix),
-      rangeEnd: utf8.encode(prefixEnd(this.#prefix)),
+      key: keyBytes(this.#prefix),
+      rangeEnd: keyBytes(prefixEnd(this.#prefix)),
       startRevision: this.#nextRevision,
       progressNotify: true,
     };

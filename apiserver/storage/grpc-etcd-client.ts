@@ -1,5 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog, type Log } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
@@ -26,12 +27,12 @@ import {
   grantResponse,
   keepAliveRequest,
   keepAliveResponse,
+  keyBytes,
   keyValueOf,
   rangeRequest,
   rangeResponse,
   revokeRequest,
   txnResponse,
-  utf8,
 } from './etcd-messages.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
@@ -138,8 +139,8 @@ export class GrpcEtcdClient implements EtcdClient {
     const { key, rangeEnd, ...rest } = request;
     const bytes = rangeRequest.encode({
       ...rest,
-      key: utf8.encode(key),
-      rangeEnd: rangeEnd === undefined ? undefined : utf8.encode(rangeEnd),
+      key: keyBytes(key),
+      rangeEnd: rangeEnd === undefined ? undefined : keyBytes(rangeEnd),
     });
     const answer = rangeResponse.decode(await this.#call(methods.range, bytes, true));
     return {
@@ -270,7 +271,7 @@ export class GrpcEtcdClient implements EtcdClient {
         const failure = failureOf(error);
         if (failure instanceof EtcdError) throw failure;
         this.#endpoints.avoid(channel);
-        const why = error instanceof Error ? error.message : String(error);
+        const why = messageOf(error);
         if (failure === 'lost' && !repeatable) throw new EtcdError('unknown-outcome', why, { cause: error });
         if (systemClock.monotonicMs() + delayMs >= deadlineMs) {
           throw new EtcdError('unavailable', why, { cause: error });

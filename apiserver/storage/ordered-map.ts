@@ -28,10 +28,10 @@ export class OrderedMap<V> {
     return true;
   }
 
-  /** Yields the values of keys with `prefix`, starting at `from`, in the order of keys. */
-  *range(prefix: string, from = prefix): Generator<V> {
+  /** Yields the values of keys with `prefix`, in the order of keys. */
+  *range(prefix: string): Generator<V> {
     this.#mergeAdded();
-    for (let i = this.#firstAtOrAfter(from > prefix ? from : prefix); i < this.#keys.length; i++) {
+    for (let i = this.#firstAtOrAfter(prefix); i < this.#keys.length; i++) {
       const key = this.#keys[i] as string;
       if (!key.startsWith(prefix)) return;
       yield this.#values.get(key) as V;

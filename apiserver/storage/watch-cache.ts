@@ -148,8 +148,8 @@ export class WatchCache {
   }
 
   /** Yields objects in the order of their keys. Consume the generator before the next turn of the event loop. */
-  range(prefix: string, from?: string): Generator<CachedObject> {
-    return this.#entries.range(prefix, from);
+  range(prefix: string): Generator<CachedObject> {
+    return this.#entries.range(prefix);
   }
 
   /** Returns the number of objects whose keys begin with `prefix`. */

@@ -1,5 +1,5 @@
 import zlib from 'node:zlib';
-import { systemRandom, type Random } from '../../base/random.ts';
+import { systemRandom } from '../../base/random.ts';
 
 const lineFeed = 0x0a;
 const space = 0x20;
@@ -24,7 +24,7 @@ function readBits(value: Uint8Array, at: number): number | undefined {
   return number >>> 0;
 }
 
-/** Returns undefined before Node.js 20.15, which has no crc32. Readers then trust no mark, and parse every value. */
+/** Undefined on Node.js 21 to 22.1, which have no crc32. Readers then trust no mark, and parse every value. */
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**
@@ -34,10 +34,10 @@ const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<ty
  *
  *     {"kind":"ConfigMap",…}\n␉␠␠␉…
  */
-export function withMark(json: string, random: Random = systemRandom): Uint8Array {
+export function withMark(json: string): Uint8Array {
   const value = Buffer.from(json + placeholder);
   const end = value.length - markBytes;
-  writeBits(value, end + 1, random.below(2 ** bits));
+  writeBits(value, end + 1, systemRandom.below(2 ** bits));
   writeBits(value, end + 1 + bits, checksumOf(value.subarray(0, end)) ?? 0);
   return value;
 }
@@ -53,7 +53,7 @@ export function markedJsonBytes(value: Uint8Array): number | undefined {
 const markTag = (15 << 3) | 1;
 
 /** Appends 64 random bits to a protobuf-encoded object, as an unknown field that all decoders skip. */
-export function withProtobufMark(encoded: Uint8Array, random: Random = systemRandom): Uint8Array {
-  const mark = Uint8Array.of(markTag, ...Array.from({ length: 8 }, () => random.below(256)));
+export function withProtobufMark(encoded: Uint8Array): Uint8Array {
+  const mark = Uint8Array.of(markTag, ...Array.from({ length: 8 }, () => systemRandom.below(256)));
   return Buffer.concat([encoded, mark]);
 }

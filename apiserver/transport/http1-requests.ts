@@ -18,10 +18,7 @@ import { ResponseOutlet } from './outlet.ts';
 const timeoutCheckMs = 5_000;
 
 /** Our routes have no schemas, so we skip fastify's compilers, which load slowly. */
-const noSchemas = {
-  buildValidator: (): never => schemaRefused(),
-  buildSerializer: (): never => schemaRefused(),
-};
+const noSchemas = { buildValidator: schemaRefused, buildSerializer: schemaRefused };
 function schemaRefused(): never {
   throw new Error('routes have no schemas here: see noSchemas');
 }

@@ -1,12 +1,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdClient, GuardedWrite, KeyValue, Operation, RangeRequest, WatchObserver } from '../etcd-client.ts';
-import { transformerFor, type Transformers } from './encryption-configuration.ts';
+import { transformerFor, type GroupResource, type Transformers } from './encryption-configuration.ts';
 import type { ValueTransformer } from './value-transformer.ts';
-
-interface GroupResource {
-  readonly group: string;
-  readonly resource: string;
-}
 
 export interface EncryptingOptions {
   readonly inner: EtcdClient;

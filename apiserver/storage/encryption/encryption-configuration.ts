@@ -10,6 +10,11 @@ import { ValueTransformer, type Provider } from './value-transformer.ts';
 type Rule = Decoded<(typeof encryptionShape.resources)['[]']>;
 type GivenProvider = NonNullable<Rule['providers']>[number];
 
+export interface GroupResource {
+  readonly group: string;
+  readonly resource: string;
+}
+
 interface KeyedKind {
   readonly prefix: string;
   readonly sizes: readonly number[];
@@ -34,7 +39,7 @@ const kindNames = [...keyedNames, 'identity', 'kms'] as const;
 const atLeastOne = (what: string): string => `at least one ${what} is required`;
 
 /** `secrets` → '', secrets; `*.apps` → apps, *; `*.` → '', * */
-function groupResource(text: string): { group: string; resource: string } {
+function groupResource(text: string): GroupResource {
   const dot = text.indexOf('.');
   return dot < 0 ? { group: '', resource: text } : { group: text.slice(dot + 1), resource: text.slice(0, dot) };
 }
@@ -55,7 +60,7 @@ function nameProblem(name: string): string | undefined {
 }
 
 /** True if the resource is not built in, and no CRD can add it: the group of a CRD must contain a dot. */
-function matchesNothing({ group, resource }: { group: string; resource: string }): boolean {
+function matchesNothing({ group, resource }: GroupResource): boolean {
   if (group === '*' || group.includes('.')) return false;
   return !resources.some((each) => each.group === group && (resource === '*' || each.resource === resource));
 }
@@ -159,13 +164,10 @@ function providerOf(provider: GivenProvider): Provider {
 /** Transformers, keyed by the resources that they apply to: `secrets.`, `deployments.apps`, `*.apps`, `*.`, `*.*`. */
 export type Transformers = ReadonlyMap<string, ValueTransformer>;
 
-const keyOf = ({ group, resource }: { group: string; resource: string }): string => `${resource}.${group}`;
+const keyOf = ({ group, resource }: GroupResource): string => `${resource}.${group}`;
 
 /** Returns the transformer of the most specific rule that matches the resource; undefined if no rule matches. */
-export const transformerFor = (
-  transformers: Transformers,
-  resource: { group: string; resource: string },
-): ValueTransformer | undefined =>
+export const transformerFor = (transformers: Transformers, resource: GroupResource): ValueTransformer | undefined =>
   transformers.get(keyOf(resource)) ?? transformers.get(`*.${resource.group}`) ?? transformers.get('*.*');
 
 /**
