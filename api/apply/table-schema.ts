@@ -100,7 +100,6 @@ function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
       return deducedSchema;
     case 'fieldsV1':
       return node.go === 'v1.JSON' ? deducedSchema : anyMap;
-
     default:
       return scalarSchemas.untyped;
   }

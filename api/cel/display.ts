@@ -1,6 +1,10 @@
 import { CelType } from './types.ts';
 import { CelDuration, CelTimestamp, CelUint, nanosPerSecond, runtimeType, type CelValue } from './values.ts';
 
+/** Formats nanoseconds as a fraction of a second without trailing zeros: `.5`, or '' for 0. */
+const fractionText = (nanos: bigint): string =>
+  nanos === 0n ? '' : `.${nanos.toString().padStart(9, '0').replace(/0+$/, '')}`;
+
 const offsetText = (seconds: number): string => {
   if (seconds === 0) return 'Z';
   const minutes = Math.abs(seconds) / 60;
@@ -20,17 +24,16 @@ export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string 
     .toISOString()
     .replace(/^[+]0*/, '')
     .slice(0, -5);
-  const fraction = rest === 0n ? '' : `.${rest.toString().padStart(9, '0').replace(/0+$/, '')}`;
-  return `${whole}${fraction}${offsetText(offsetSeconds)}`;
+
+  return `${whole}${fractionText(rest)}${offsetText(offsetSeconds)}`;
 };
 
 /** Formats a duration in seconds: `5400s`, `0.5s`. */
 export const formatDuration = ({ nanos }: CelDuration): string => {
   const sign = nanos < 0n ? '-' : '';
   const size = nanos < 0n ? -nanos : nanos;
-  const rest = size % nanosPerSecond;
-  const fraction = rest === 0n ? '' : `.${rest.toString().padStart(9, '0').replace(/0+$/, '')}`;
-  return `${sign}${size / nanosPerSecond}${fraction}s`;
+
+  return `${sign}${size / nanosPerSecond}${fractionText(size % nanosPerSecond)}s`;
 };
 
 /** Uses exponent notation for magnitudes of at least 10^`exponentMin` or below 1e-4. */

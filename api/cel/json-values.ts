@@ -31,7 +31,7 @@ class JsonList extends CelList {
   }
 }
 
-class JsonMap extends CelMap {
+export class JsonMap extends CelMap {
   readonly #object: Json;
   constructor(object: Json) {
     super();
@@ -43,7 +43,11 @@ class JsonMap extends CelMap {
   find(key: CelValue): CelValue | undefined {
     if (typeof key !== 'string' || !Object.hasOwn(this.#object, key)) return undefined;
     const value = this.#object[key];
-    return value === undefined ? undefined : fromJson(value);
+    return value === undefined ? undefined : this.convert(value);
+  }
+
+  protected convert(value: unknown): CelValue {
+    return fromJson(value);
   }
   keys(): Iterable<CelValue> {
     return Object.keys(this.#object);

@@ -1,10 +1,11 @@
 /** Converts JSON to CEL values by its schema. A nested value is converted only when an expression reads it. */
+import { goTypeOf } from '../apply/typed-error.ts';
 import { base64ToBytes } from '../meta/base64.ts';
 import { isObject } from '../../base/json-object.ts';
 import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import { canonicalJson, deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';
-import { fromJson, type Json } from './json-values.ts';
+import { fromJson, JsonMap, type Json } from './json-values.ts';
 import { matchesFormat } from './schema-formats.ts';
 import {
   fieldNamed,
@@ -17,22 +18,8 @@ import {
 import { parseSchemaDuration, parseTimestamp } from './time-text.ts';
 import { CelDuration, CelList, CelMap, CelTimestamp, type CelValue } from './values.ts';
 
-const describe = (value: unknown): string => {
-  if (Array.isArray(value)) return '[]interface {}';
-  switch (typeof value) {
-    case 'object':
-      return 'map[string]interface {}';
-    case 'number':
-      return Number.isInteger(value) ? 'int64' : 'float64';
-    case 'boolean':
-      return 'bool';
-    default:
-      return typeof value;
-  }
-};
-
 const invalid = (expected: string, value: unknown): EvaluationError =>
-  new EvaluationError(`invalid data, expected ${expected}, got ${describe(value)}`);
+  new EvaluationError(`invalid data, expected ${expected}, got ${goTypeOf(value)}`);
 
 const textValue = (shape: ScalarShape, text: string): CelValue => {
   const bad = (what: string): EvaluationError => new EvaluationError(`Invalid ${what} ${text}`);
@@ -162,24 +149,16 @@ const plain = (value: CelValue): unknown => {
   return value instanceof CelList ? Array.from(value.values(), plain) : value;
 };
 
-class SchemaMap extends CelMap {
+class SchemaMap extends JsonMap {
   readonly #shape: MapShape;
-  readonly #object: Json;
 
   constructor(shape: MapShape, object: Json) {
-    super();
+    super(object);
     this.#shape = shape;
-    this.#object = object;
   }
-  get size(): number {
-    return Object.keys(this.#object).length;
-  }
-  find(key: CelValue): CelValue | undefined {
-    if (typeof key !== 'string' || !Object.hasOwn(this.#object, key)) return undefined;
-    return valueOf(this.#shape.value, this.#object[key]);
-  }
-  keys(): Iterable<CelValue> {
-    return Object.keys(this.#object);
+
+  protected override convert(value: unknown): CelValue {
+    return valueOf(this.#shape.value, value);
   }
 }
 

@@ -1,4 +1,4 @@
-import { formatDouble, formatDuration, formatTimestamp } from '../display.ts';
+import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import { EvaluationError } from '../errors.ts';
 import { CelType } from '../types.ts';
 import { CelDuration, CelList, CelMap, CelTimestamp, CelUint, runtimeType, type CelValue } from '../values.ts';
@@ -113,23 +113,15 @@ const literal = (value: CelValue): string => {
 };
 
 const text = (value: CelValue): string => {
-  if (value === null) return 'null';
-  if (typeof value === 'string') return value;
   if (typeof value === 'number') return formatDouble(value);
-  if (value instanceof CelUint) return value.value.toString();
   if (value instanceof Uint8Array) return new TextDecoder().decode(value);
-  if (value instanceof CelTimestamp) return formatTimestamp(value);
-  if (value instanceof CelDuration) return formatDuration(value);
-  if (value instanceof CelType) return value.name;
   if (value instanceof CelList) return `[${Array.from(value.values(), literal).join(', ')}]`;
   if (value instanceof CelMap) {
     const entries = Array.from(value.keys(), (key) => `${literal(key)}:${literal(value.find(key)!)}`);
     return `{${entries.toSorted().join(', ')}}`;
   }
-  if (typeof value === 'object') {
-    throw wrong('s', value);
-  }
-  return String(value);
+  if (clauseTypeError('s', runtimeType(value)) !== undefined) throw wrong('s', value);
+  return displayValue(value);
 };
 
 const clauses: Readonly<Record<string, (value: CelValue, precision?: number) => string>> = {
