@@ -1,4 +1,6 @@
 import { addToGroup } from '../../../base/grouped.ts';
+import { escapedPath } from '../../../base/http/escaped-path.ts';
+import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 import { isRequestUri } from '../../meta/request-uri.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
@@ -61,11 +63,8 @@ const decode = (text: string): string | undefined => {
 };
 
 /** Returns the original path if it is validly escaped; otherwise escapes it like Go. */
-const escapePath = (path: string): string => {
-  if (!/[^A-Za-z0-9\-._~$&+,/:;=@!'()*[\]%]/u.test(path)) return path;
-  const escape = (char: string): string => `%${char.charCodeAt(0).toString(16).toUpperCase()}`;
-  return encodeURI(decode(path) ?? path).replaceAll(/[!'()*?#]/g, escape);
-};
+const escapePath = (path: string): string =>
+  /[^A-Za-z0-9\-._~$&+,/:;=@!'()*[\]%]/u.test(path) ? escapedPath(percentDecoded(path)) : path;
 
 const queryOf = (query: string): EntryMap => {
   const values = new Map<string, string[]>();
