@@ -2,6 +2,7 @@ import { systemClock, type Clock } from '../../base/clock.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Slices } from '../../base/time/slices.ts';
+import { Waiters } from '../../base/time/waiters.ts';
 import { type CacheSubscriber, CacheSubscribers } from './cache-subscribers.ts';
 import { CachedObject } from './cached-object.ts';
 import {
@@ -70,7 +71,7 @@ export class WatchCache {
   #watch: StoreWatch | undefined;
   readonly #subscribers = new CacheSubscribers();
   readonly #waiters = new Set<Waiter>();
-  readonly #readyWaiters = new Set<() => void>();
+  readonly #readyWaiters = new Waiters();
   /**
    * the keys that could not be decrypted or decoded, with the reason. Lists must report them, not silently omit them
    */
@@ -194,7 +195,8 @@ export class WatchCache {
   /** Resolves with true once the cache has reached `revision`, and with false after the timeout. */
   async waitFor(revision: number, timeoutMs: number): Promise<boolean> {
     const deadline = this.#clock.monotonicMs() + timeoutMs;
-    if (!this.#ready && !(await this.#waitReady(timeoutMs))) return false;
+    if (!this.#ready) await this.#readyWaiters.wait(timeoutMs, this.#clock);
+    if (!this.#ready) return false;
     if (this.#revision >= revision) return true;
     return new Promise((resolve) => {
       const waiter: Waiter = { revision, resolve: () => done(true) };
@@ -207,19 +209,6 @@ export class WatchCache {
       this.#waiters.add(waiter);
       if (revision !== this.#lastAwaited || this.#waiters.size === 1) this.#askProgress();
       this.#lastAwaited = revision;
-    });
-  }
-
-  #waitReady(timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const onReady = (): void => done(true);
-      const cancel = this.#clock.after(timeoutMs, () => done(false));
-      const done = (ready: boolean): void => {
-        cancel();
-        this.#readyWaiters.delete(onReady);
-        resolve(ready);
-      };
-      this.#readyWaiters.add(onReady);
     });
   }
 
@@ -251,7 +240,7 @@ export class WatchCache {
       });
       this.#ready = true;
       this.#advance(revision);
-      for (const onReady of this.#readyWaiters) onReady();
+      this.#readyWaiters.wakeAll();
     } catch (error) {
       if (this.#stopped) return;
       if (!isRetry) this.#log.warn({ prefix: this.#prefix, error: messageOf(error) }, 'cannot list objects; retrying');

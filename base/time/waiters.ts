@@ -4,6 +4,10 @@ import type { Clock } from '../clock.ts';
 export class Waiters {
   readonly #waiting = new Set<() => void>();
 
+  get size(): number {
+    return this.#waiting.size;
+  }
+
   wait(timeoutMs: number, clock: Clock, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
