@@ -1,5 +1,5 @@
 /** Validates a container's restart policy and rules, which override the pod's policy. */
-import { notSupported, required, tooMany, type FieldError } from '../meta/field-error.ts';
+import { required, tooMany, type FieldError } from '../meta/field-error.ts';
 import type { Container } from '../types/core-v1.ts';
 import { each, oneOfIfSet } from './field-checks.ts';
 
@@ -16,13 +16,13 @@ export function validateRestartRules(container: Container, path: string): FieldE
   if (policy === undefined) {
     if (rules.length === 0) return [];
     errors.push(required(`${path}.restartPolicy`, 'must specify restartPolicy when restart rules are used'));
-  } else if (!policies.includes(policy)) errors.push(notSupported(`${path}.restartPolicy`, policy, policies));
+  } else errors.push(...oneOfIfSet(`${path}.restartPolicy`, policy, policies));
   const at = `${path}.restartPolicyRules`;
   if (rules.length > rulesMax) errors.push(tooMany(at, rules.length, rulesMax));
   return [
     ...errors,
     ...each(rules, at, ({ action, exitCodes }, ruleAt) => {
-      const found = actions.includes(action ?? '') ? [] : [notSupported(`${ruleAt}.action`, action ?? '', actions)];
+      const found = oneOfIfSet(`${ruleAt}.action`, action ?? '', actions);
       if (!exitCodes) return [...found, required(`${ruleAt}.exitCodes`, 'must be specified')];
       const { operator, values = [] } = exitCodes;
       found.push(...oneOfIfSet(`${ruleAt}.exitCodes.operator`, operator ?? '', operators));

@@ -26,9 +26,7 @@ const hostPathTypes = [
 
 export function validateHostPath(source: core.HostPathVolumeSource, path: string): FieldError[] {
   if (!source.path) return [required(`${path}.path`)];
-  const errors = noBacksteps(`${path}.path`, source.path);
-  const type = source.type ?? '';
-  return hostPathTypes.includes(type) ? errors : [...errors, notSupported(`${path}.type`, type, hostPathTypes)];
+  return [...noBacksteps(`${path}.path`, source.path), ...oneOfIfSet(`${path}.type`, source.type ?? '', hostPathTypes)];
 }
 
 const validatePartition = (partition: number | undefined, path: string): FieldError[] =>
@@ -206,7 +204,7 @@ export function validateAzureDisk(disk: Partial<core.AzureDiskVolumeSource>, pat
   const errors = [...requiredText(`${path}.diskName`, disk.diskName), ...requiredText(`${path}.diskURI`, diskURI)];
   errors.push(...oneOfIfSet(`${path}.cachingMode`, cachingMode, cachingModes));
   if (kind === undefined) return errors;
-  if (!diskKinds.includes(kind)) errors.push(notSupported(`${path}.kind`, kind, diskKinds));
+  errors.push(...oneOfIfSet(`${path}.kind`, kind, diskKinds));
   const [start, example] = kind === 'Managed' ? ['/subscriptions/', managedUri] : ['https://', blobUri];
   if (!diskURI.startsWith(start)) {
     errors.push(notSupported(`${path}.diskURI`, diskURI, [example]));

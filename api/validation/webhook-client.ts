@@ -3,7 +3,7 @@ import { invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, isPortNumber } from '../meta/names.ts';
 import { isRequestUri } from '../meta/request-uri.ts';
 import type { ServiceReference, WebhookClientConfig } from '../types/admissionregistration-v1.ts';
-import { each } from './field-checks.ts';
+import { each, named } from './field-checks.ts';
 
 const reviewVersions: readonly string[] = ['v1', 'v1beta1'];
 const form = '; desired format: https://host[/path]';
@@ -72,7 +72,7 @@ export const validateReviewVersions = (path: string, versions: readonly string[]
   const errors = each(versions, path, (version, at) => {
     if (seen.has(version)) return [invalid(at, version, 'duplicate version')];
     seen.add(version);
-    return isDns1035Label(version).map((problem) => invalid(at, version, problem));
+    return named(at, version, isDns1035Label(version));
   });
   if (!lenient && !hasKnownReviewVersion(versions)) {
     errors.push(invalid(path, versions, `must include at least one of ${reviewVersions.join(', ')}`));

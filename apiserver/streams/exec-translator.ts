@@ -15,11 +15,6 @@ const brokenConnection = 1006;
 /** how long the node may take to read the remaining input after the client's connection breaks or a terminal closes */
 const afterBreakMs = 5000;
 
-interface Output {
-  readonly name: string;
-  readonly number: number;
-}
-
 /**
  * Relays between a client's WebSocket (v5.channel.k8s.io) and the SPDY connection (v4.channel.k8s.io) to the kubelet,
  * for one exec or attach. The client gets the status last, after all output.
@@ -62,9 +57,9 @@ export class ExecTranslator {
     this.#open++;
     this.#spdy.open({ streamtype: 'error' }, { data: (chunk) => this.#keepError(chunk), end: () => this.#ended() });
     if (stdin) this.#openInput('stdin', channel.stdin);
-    if (stdout) this.#openOutput({ name: 'stdout', number: channel.stdout });
+    if (stdout) this.#openOutput('stdout', channel.stdout);
     // a terminal merges stderr into stdout
-    if (stderr && !tty) this.#openOutput({ name: 'stderr', number: channel.stderr });
+    if (stderr && !tty) this.#openOutput('stderr', channel.stderr);
     if (tty) this.#openInput('resize', channel.resize);
   }
 
@@ -72,7 +67,7 @@ export class ExecTranslator {
     this.#inputs.set(number, this.#spdy.open({ streamtype: name }, { data: () => {}, end: () => {} }));
   }
 
-  #openOutput({ name, number }: Output): void {
+  #openOutput(name: string, number: number): void {
     this.#open++;
     const data = (chunk: Buffer): void => {
       this.#channels.send(number, chunk, () => {
