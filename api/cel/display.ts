@@ -24,7 +24,6 @@ export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string 
     .toISOString()
     .replace(/^[+]0*/, '')
     .slice(0, -5);
-
   return `${whole}${fractionText(rest)}${offsetText(offsetSeconds)}`;
 };
 
@@ -32,7 +31,6 @@ export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string 
 export const formatDuration = ({ nanos }: CelDuration): string => {
   const sign = nanos < 0n ? '-' : '';
   const size = nanos < 0n ? -nanos : nanos;
-
   return `${sign}${size / nanosPerSecond}${fractionText(size % nanosPerSecond)}s`;
 };
 

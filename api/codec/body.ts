@@ -181,7 +181,6 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
     const own = Object.hasOwn(found, key) ? found[key] : '';
     if (own === null) return '';
     if (typeof own === 'string') return own;
-
     throw new DecodeError(`json: cannot unmarshal ${goJsonType(own)} into Go struct field .${key} of type string`);
   };
   const apiVersion = text('apiVersion');
