@@ -1,6 +1,6 @@
 import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import { EvaluationError } from '../errors.ts';
-import { CelType } from '../types.ts';
+import type { CelType } from '../types.ts';
 import { CelDuration, CelList, CelMap, CelTimestamp, CelUint, runtimeType, type CelValue } from '../values.ts';
 
 const precisionDefault = 6;
