@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import {
   isLabelValue,
   isQualifiedName,
@@ -6,11 +7,10 @@ import {
   nameIsDnsSubdomain,
 } from '../../meta/names.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { parseTimestamp } from '../time-text.ts';
+import { matchesFormat } from '../schema-formats.ts';
 import { opaqueType } from '../types.ts';
 import { ArrayList, CelOpaque, CelOptional, sizeOf, type CelValue } from '../values.ts';
 import { isRequestUri } from '../../meta/request-uri.ts';
-import { isDate } from '../../meta/time.ts';
 
 const formatType = opaqueType('kubernetes.NamedFormat');
 
@@ -31,10 +31,7 @@ class NamedFormat extends CelOpaque {
 }
 
 const errorUnless = (valid: boolean, why: string): string[] => (valid ? [] : [why]);
-const uuid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
-const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-
-const formats: Readonly<Record<string, NamedFormat>> = {
+const formats = lookupTable({
   dns1123Label: new NamedFormat(30, (text) => nameIsDnsLabel(text, false)),
   dns1123Subdomain: new NamedFormat(60, (text) => nameIsDnsSubdomain(text, false)),
   dns1035Label: new NamedFormat(30, (text) => nameIsDns1035Label(text, false)),
@@ -46,11 +43,11 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   uri: new NamedFormat(1104, (text) =>
     errorUnless(isRequestUri(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
   ),
-  uuid: new NamedFormat(71, (text) => errorUnless(uuid.test(text), 'does not match the UUID format')),
-  byte: new NamedFormat(84, (text) => errorUnless(base64.test(text), 'invalid base64')),
-  date: new NamedFormat(72, (text) => errorUnless(isDate(text), 'invalid date')),
-  datetime: new NamedFormat(72, (text) => errorUnless(parseTimestamp(text) !== undefined, 'invalid datetime')),
-};
+  uuid: new NamedFormat(71, (text) => errorUnless(matchesFormat('uuid', text), 'does not match the UUID format')),
+  byte: new NamedFormat(84, (text) => errorUnless(matchesFormat('byte', text), 'invalid base64')),
+  date: new NamedFormat(72, (text) => errorUnless(matchesFormat('date', text), 'invalid date')),
+  datetime: new NamedFormat(72, (text) => errorUnless(matchesFormat('datetime', text), 'invalid datetime')),
+});
 
 const validate = (format: CelValue, text: CelValue): CelValue => {
   const problems = (format as NamedFormat).check(text as string);
@@ -60,10 +57,7 @@ const validate = (format: CelValue, text: CelValue): CelValue => {
 const cost = ([format, text]: readonly CelValue[]): number =>
   Math.ceil((1 + sizeOf(text!)) * 0.1) * Math.ceil((format as NamedFormat).patternLength * 0.25);
 
-const byName = (name: CelValue): CelValue => {
-  const format = Object.hasOwn(formats, name as string) ? formats[name as string] : undefined;
-  return format === undefined ? CelOptional.none : CelOptional.of(format);
-};
+const byName = (name: CelValue): CelValue => CelOptional.of(formats[name as string]);
 
 /** `format.dns1123Label().validate(x)` returns an empty optional if x is valid, otherwise the errors. */
 export const namedFormats: Library = {
