@@ -1,3 +1,5 @@
+import { daysIn } from '../meta/time.ts';
+import { zoneOffsetMs } from '../cron/time-zone.ts';
 import { checkedDuration, checkedTimestamp } from './libraries/arithmetic.ts';
 import { EvaluationError } from './errors.ts';
 import { nanosPerSecond, type CelDuration, type CelTimestamp } from './values.ts';
@@ -59,8 +61,6 @@ export const parseSchemaDuration = (text: string): CelDuration | undefined => {
 
 const timestampPattern = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:[.,](\d+))?([Zz]|[+-]\d{2}:\d{2})$/;
 
-const daysIn = (year: number, month: number): number => new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();
-
 /** Parses RFC 3339. */
 export const parseTimestamp = (text: string): CelTimestamp | undefined => {
   const found = timestampPattern.exec(text);
@@ -94,25 +94,9 @@ const zoneOffset = (zone: string, epochMs: number): number => {
     const minutes = Number(fixed[2]) * 60 + Number(fixed[3]);
     return minutes * (fixed[1] === '-' ? -60 : 60);
   }
-  if (zone === '' || zone === 'UTC') return 0;
+  if (zone === '') return 0;
   try {
-    const format = new Intl.DateTimeFormat('en-US', {
-      timeZone: zone,
-      hourCycle: 'h23',
-      year: 'numeric',
-      month: 'numeric',
-      day: 'numeric',
-      hour: 'numeric',
-      minute: 'numeric',
-      second: 'numeric',
-      era: 'short',
-    });
-    const parts = Object.fromEntries(format.formatToParts(epochMs).map(({ type, value }) => [type, value]));
-    const local = new Date(0);
-    const year = Number(parts['year']);
-    local.setUTCFullYear(parts['era'] === 'BC' ? 1 - year : year, Number(parts['month']) - 1, Number(parts['day']));
-    local.setUTCHours(Number(parts['hour']), Number(parts['minute']), Number(parts['second']));
-    return local.getTime() / 1000 - Math.floor(epochMs / 1000);
+    return zoneOffsetMs(epochMs, zone) / 1000;
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }

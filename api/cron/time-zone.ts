@@ -12,29 +12,31 @@ export function isTimeZone(name: string): boolean {
 }
 
 const zonesMax = 100;
-const fields = { year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' } as const;
 const formatOf = memoized(
   zonesMax,
-  (timeZone: string) => new Intl.DateTimeFormat('en-u-ca-gregory', { timeZone, hourCycle: 'h23', ...fields }),
+  (timeZone: string) => new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }),
 );
+
+/** Returns how far an IANA time zone is ahead of UTC at the time `ms`. Throws if the zone is unknown. */
+export function zoneOffsetMs(ms: number, zone: string): number {
+  if (zone === 'UTC') return 0;
+  // the offset is written as `GMT`, `GMT+05:30` or `GMT-04:56:02`
+  const found = /GMT([+-])(\d+):(\d+)(?::(\d+))?/.exec(formatOf(zone).format(ms));
+  if (found === null) return 0;
+  const [, sign, hours, minutes, seconds = 0] = found;
+  return (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)) * (sign === '-' ? -1000 : 1000);
+}
 
 /** Returns the zone's local time, to the minute, in the UTC fields of a Date. */
 export function localTime(ms: number, zone: string): Date {
-  if (zone === 'UTC') return new Date(ms - (ms % 60_000));
-  const parts = Object.fromEntries(
-    formatOf(zone)
-      .formatToParts(ms)
-      .map(({ type, value }) => [type, Number(value)]),
-  );
-  const { year = 0, month = 1, day = 1, hour = 0, minute = 0 } = parts;
-  return new Date(Date.UTC(year, month - 1, day, hour, minute));
+  const local = ms + zoneOffsetMs(ms, zone);
+  return new Date(local - (local % 60_000));
 }
 
 /** RFC 3339 with the zone's offset: `2026-01-01T09:00:00+05:30` */
 export function zonedRfc3339(ms: number, zone: string): string {
-  const local = localTime(ms, zone).getTime() + (ms % 60_000);
-  const minutes = Math.round((local - ms) / 60_000);
-  const text = new Date(local).toISOString().slice(0, 19);
+  const minutes = Math.round(zoneOffsetMs(ms, zone) / 60_000);
+  const text = new Date(ms + minutes * 60_000).toISOString().slice(0, 19);
   if (minutes === 0) return `${text}Z`;
   const pad = (value: number): string => String(Math.trunc(Math.abs(value))).padStart(2, '0');
   return `${text}${minutes < 0 ? '-' : '+'}${pad(minutes / 60)}:${pad(minutes % 60)}`;
