@@ -7,7 +7,7 @@ void t.test('the etcd health check bypasses its cached result if the member has 
   let reads = 0;
   let leader = '7';
   const client = {
-    status: () => Promise.resolve({ version: '3.6.0', leader, dbSizeBytes: 0 }),
+    status: () => Promise.resolve({ version: '3.6.0', leader }),
     range: () => {
       reads++;
       return leader === '0' ? Promise.reject(new Error('no leader')) : Promise.resolve({ kvs: [] });

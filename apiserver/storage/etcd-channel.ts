@@ -26,7 +26,6 @@ const unknownLeader = -1n;
 interface StatusMessage {
   version: string;
   leader: bigint;
-  dbSize: number;
   isLearner: boolean;
 }
 const statusMethod = '/etcdserverpb.Maintenance/Status';
@@ -38,7 +37,6 @@ export class EtcdChannel {
   readonly url: string;
   /** '' until the first answer to a ping */
   version = '';
-  dbSizeBytes = 0;
   leader = 0n;
   readonly #connect: () => EtcdTransport;
   /** created with the first call, because most members are never used */
@@ -108,7 +106,6 @@ export class EtcdChannel {
       this.version = status.version;
       // a learner forwards no requests, so treat it as a member without a leader
       this.leader = status.isLearner ? 0n : status.leader;
-      this.dbSizeBytes = status.dbSize;
       return true;
     } catch (error) {
       if (!isCallFailure(error) || error.code !== grpcCode.permissionDenied) return false;

@@ -103,7 +103,6 @@ export interface StoreWatch {
 export interface MemberStatus {
   readonly version: string;
   readonly leader: string;
-  readonly dbSizeBytes: number;
 }
 
 export interface EtcdClient {

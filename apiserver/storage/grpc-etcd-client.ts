@@ -237,7 +237,7 @@ export class GrpcEtcdClient implements EtcdClient {
     if (this.#unusable !== undefined) throw this.#unusable;
     const channel = this.#endpoints.pick();
     if (!(await channel.ping())) throw new EtcdError('unavailable', `store member ${channel.url} does not answer`);
-    return { version: channel.version, leader: String(channel.leader), dbSizeBytes: channel.dbSizeBytes };
+    return { version: channel.version, leader: String(channel.leader) };
   }
 
   async progressIsOrdered(): Promise<boolean> {
