@@ -185,8 +185,8 @@ export const storeBugs: readonly Bug[] = [
     edits: [
       {
         file: stateMachine,
-        find: 'const index = value === undefined ? 0 : parseJson<number>(value);',
-        replace: 'const index = value === undefined ? 0 : this.#state.appliedIndex;',
+        find: '(await readJson<number>(snapshot, indexKey)) ?? 0;',
+        replace: '(await readJson<number>(snapshot, indexKey)) === undefined ? 0 : this.#state.appliedIndex;',
       },
       {
         file: stateMachine,

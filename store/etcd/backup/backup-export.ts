@@ -1,21 +1,11 @@
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { ConfState, Term } from '../../../raft/core/types.ts';
-import type { BackendEntry, BackendSnapshot, EntryRange } from '../../backend/backend.ts';
+import type { BackendEntry, BackendSnapshot } from '../../backend/backend.ts';
 import type { BoltBucket } from '../../bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
-import {
-  alarmCodec,
-  authName,
-  bucketName,
-  encodeRevision,
-  etcdIdText,
-  kvCodec,
-  leaseCodec,
-  metaName,
-  u64,
-} from './backup-schema.ts';
+import { alarmCodec, authName, bucketName, encodeRevision, leaseCodec, metaName, u64 } from './backup-schema.ts';
 import { authKey } from '../state-machine/auth-records.ts';
-import { idToBigint } from '../options/member-ids.ts';
+import { idToBigint, etcdIdText } from '../options/member-ids.ts';
 import {
   indexKey,
   metaKey,
@@ -24,6 +14,11 @@ import {
   parseLease,
   parseRecord,
   prefixes,
+  emptyMeta,
+  kvCodec,
+  rangeOf,
+  readJson,
+  type Prefix,
 } from '../state-machine/records.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
@@ -38,11 +33,6 @@ export interface BackupFacts {
 }
 
 type Batches = AsyncIterable<readonly BoltEntry[]>;
-
-const rangeOf = (prefix: string): EntryRange => {
-  const from = prefix.charCodeAt(0);
-  return { gte: new Uint8Array([from]), lt: new Uint8Array([from + 1]) };
-};
 
 async function* mapped(
   entries: AsyncIterable<readonly BackendEntry[]>,
@@ -130,13 +120,12 @@ function confStateJson({ voters, votersOutgoing, learners, learnersNext, autoLea
 }
 
 async function* metaEntries(snapshot: BackendSnapshot, { term, confState, swept }: BackupFacts): Batches {
-  const index = await snapshot.get(indexKey);
-  const meta = await snapshot.get(metaKey);
-  const compactRevision = meta === undefined ? -1 : parseJson<MetaRecord>(meta).compactRevision;
+  const index = (await readJson<number>(snapshot, indexKey)) ?? 0;
+  const { compactRevision } = (await readJson<MetaRecord>(snapshot, metaKey)) ?? emptyMeta;
   const compacted = encodeRevision({ main: Math.max(0, compactRevision), sub: 0, tombstone: false });
   const values: [string, Uint8Array, boolean][] = [
     [metaName.confState, Buffer.from(confStateJson(confState)), true],
-    [metaName.consistentIndex, u64(index === undefined ? 0 : parseJson<number>(index)), true],
+    [metaName.consistentIndex, u64(index), true],
     // without this entry, etcd resumes the compaction at startup
     [metaName.finishedCompact, compacted, compactRevision > 0 && swept],
     [metaName.scheduledCompact, compacted, compactRevision > 0],
@@ -151,9 +140,9 @@ async function* metaEntries(snapshot: BackendSnapshot, { term, confState, swept 
 const namedEntry = ({ key, value }: BackendEntry): BoltEntry => ({ key: key.subarray(1), value });
 
 async function* authEntries(snapshot: BackendSnapshot): Batches {
-  const value = await snapshot.get(authKey);
-  if (value === undefined) return;
-  const { enabled, revision } = parseJson<AuthMeta>(value);
+  const meta = await readJson<AuthMeta>(snapshot, authKey);
+  if (meta === undefined) return;
+  const { enabled, revision } = meta;
   yield [
     { key: Buffer.from(authName.enabled), value: new Uint8Array([enabled ? 1 : 0]) },
     { key: Buffer.from(authName.revision), value: u64(revision) },
@@ -167,7 +156,7 @@ async function* nothing(): Batches {}
  * is written, so little memory is needed.
  */
 export function backupBuckets(snapshot: BackendSnapshot, facts: BackupFacts): BoltBucket[] {
-  const of = (prefix: string): AsyncIterable<readonly BackendEntry[]> => snapshot.entries(rangeOf(prefix));
+  const of = (prefix: Prefix): AsyncIterable<readonly BackendEntry[]> => snapshot.entries(rangeOf(prefix));
   const contents: Record<string, () => Batches> = {
     [bucketName.key]: () => mapped(of(prefixes.record), keyEntry),
     [bucketName.lease]: () => mapped(of(prefixes.lease), leaseEntry),

@@ -7,8 +7,8 @@ import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BoltFile } from '../../bolt/bolt-file.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
 import { BoltFileError } from '../../bolt/page-source.ts';
+import { kvCodec } from '../state-machine/records.ts';
 import { bucketName, decodeRevision, metaName, type EtcdRevision } from './backup-schema.ts';
-import { etcd } from '../state-machine/command.ts';
 
 /** The backup is unusable. The message names the file and, if possible, the location in it. */
 class BackupError extends Error {
@@ -19,7 +19,6 @@ const gzipMagic = Buffer.from([0x1f, 0x8b]);
 const hashBytes = 32;
 const sectorBytes = 512;
 const readBytes = 1024 * 1024;
-const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 
 /** True if the file ends with a SHA-256, as shown by its size: a whole number of sectors plus 32 bytes. */
 const hasHash = (size: number): boolean => size % sectorBytes === hashBytes;

@@ -66,7 +66,6 @@ export interface EtcdLease {
   RemainingTTL: number;
 }
 export const leaseCodec = loaded.codec<EtcdLease>('leasepb.Lease');
-export const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
 export const alarmCodec = etcd.codec<AlarmMember>('etcdserverpb.AlarmMember');
 
 export interface EtcdRevision {
@@ -104,6 +103,3 @@ export function u64(value: number | bigint): Buffer {
   out.writeBigUInt64BE(BigInt(value));
   return out;
 }
-
-/** etcd writes ids in hex without leading zeros */
-export const etcdIdText = (id: string): string => BigInt(`0x${id}`).toString(16);

@@ -12,7 +12,7 @@ import { alarmAction } from '../state-machine/alarms.ts';
 import { applyChanges } from '../state-machine/apply-changes.ts';
 import { authKey } from '../state-machine/auth-records.ts';
 import { BackupFile } from './backup-file.ts';
-import { alarmCodec, authName, bucketName, kvCodec, leaseCodec } from './backup-schema.ts';
+import { alarmCodec, authName, bucketName, leaseCodec } from './backup-schema.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { type LooseCommand, commandCodec } from '../state-machine/command.ts';
 import { stampDataVersion } from '../state-machine/data-version.ts';
@@ -29,6 +29,7 @@ import {
   namedKey,
   prefixes,
   recordKey,
+  kvCodec,
 } from '../state-machine/records.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
 import { inBatches } from './in-batches.ts';
@@ -69,10 +70,7 @@ const firstIndex = 1;
 /** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
 
-class Counts {
-  records = 0;
-  leases = 0;
-}
+type Counts = Record<'records' | 'leases', number>;
 
 /** Yields the backup's key records and leases as backend entries, and counts them. */
 function* contentOf(backup: BackupFile, counts: Counts): Generator<BackendEntry> {
@@ -146,7 +144,7 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
   let meta: MetaRecord = { revision: backup.revision(), compactRevision: backup.compactRevision() };
   let { sha256 } = backup;
   let fromLog = 0;
-  const counts = new Counts();
+  const counts = { records: 0, leases: 0 };
   const members = [...bootstrap.members].map(([id, member]) => ({ key: namedKey('m', id), value: jsonValue(member) }));
   function* entries(): Generator<BackendEntry> {
     yield* contentOf(backup, counts);
@@ -172,7 +170,7 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
     await backend.sync();
     await stampDataVersion(directory);
     const { memberId, clusterId } = identity;
-    return { memberId, clusterId, ...meta, records: counts.records, leases: counts.leases, fromLog };
+    return { memberId, clusterId, ...meta, ...counts, fromLog };
   } finally {
     await backend.close();
   }

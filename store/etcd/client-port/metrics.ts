@@ -1,7 +1,8 @@
+import { etcdIdText } from '../options/member-ids.ts';
 import { type MemberDescription, describe } from '../services/describe.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
 import { callMetrics } from './call-metrics.ts';
-import { idLabel, peerMetrics } from './peer-metrics.ts';
+import { peerMetrics } from './peer-metrics.ts';
 import { histogram, metric } from '../../../base/metrics/metrics-text.ts';
 import { processMetrics } from '../../../base/metrics/process-metrics.ts';
 import { isLearner } from '../services/service.ts';
@@ -64,7 +65,7 @@ function more(
     ),
     metric('etcd_server_version', 'gauge', 'Version of the API served.', [[{ server_version: etcdVersion }, 1]]),
     metric('etcd_cluster_version', 'gauge', 'Version of the cluster.', [[{ cluster_version: `${major}.${minor}` }, 1]]),
-    metric('etcd_server_id', 'gauge', "This member's id.", [[{ server_id: idLabel(id) }, 1]]),
+    metric('etcd_server_id', 'gauge', "This member's id.", [[{ server_id: etcdIdText(id) }, 1]]),
     metric('etcd_server_is_learner', 'gauge', 'Whether this member has no vote. 1: yes.', [
       [{}, Number(isLearner(context))],
     ]),

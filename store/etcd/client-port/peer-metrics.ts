@@ -1,13 +1,11 @@
 import { histograms, metric } from '../../../base/metrics/metrics-text.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-
-/** Formats a member id for a metric label: without leading zeros, as in etcd. */
-export const idLabel = (id: string): string => id.replace(/^0+/, '');
+import { etcdIdText } from '../options/member-ids.ts';
 
 /** Returns the metrics of the traffic between members, with etcd's metric names and labels. */
 export function peerMetrics({ node, stateMachine }: MemberContext): string {
-  const Local = idLabel(node.id);
-  const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: idLabel(id), traffic }));
+  const Local = etcdIdText(node.id);
+  const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: etcdIdText(id), traffic }));
   const counter = (
     name: string,
     help: string,
@@ -39,7 +37,7 @@ export function peerMetrics({ node, stateMachine }: MemberContext): string {
       'etcd_network_known_peers',
       'gauge',
       'The members of the cluster.',
-      [...stateMachine.state.members.keys()].map((id) => [{ Local, Remote: idLabel(id) }, 1]),
+      [...stateMachine.state.members.keys()].map((id) => [{ Local, Remote: etcdIdText(id) }, 1]),
     ),
   ].join('');
 }

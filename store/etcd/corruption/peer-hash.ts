@@ -1,6 +1,7 @@
 import { sleep } from '../../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
+import { noSink } from '../state-machine/apply-entry.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
@@ -16,7 +17,7 @@ const waitMsMax = 5000;
 const pollMs = 10;
 
 function fingerprint(): number {
-  const store = new MvccStore({ putRecord() {}, dropRecord() {}, putLease() {}, dropLease() {} });
+  const store = new MvccStore(noSink);
   store.put({ key: new Uint8Array([1, 2, 3]), value: new Uint8Array([4, 5]) });
   store.deleteRange({ key: new Uint8Array([1, 2, 3]) });
   return store.hash().hash;

@@ -14,7 +14,7 @@ import { checkLogOwner } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { readStoreCopy } from '../../backend/store-copy.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';
-import { identityKey, parseJson, removedKey } from '../state-machine/records.ts';
+import { identityKey, removedKey, readJson } from '../state-machine/records.ts';
 import { type StoreState, loadState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { explainForeignLog } from '../peers/member-identity.ts';
@@ -66,9 +66,9 @@ export const lacksMemberData = (error: unknown): boolean =>
 
 function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreState; isRejected: boolean }> {
   return readStoreCopy(storeDir(dataDir), async (backend) => {
-    const value = await backend.get(identityKey);
-    if (value === undefined) throw new NoMemberError(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
-    const identity = parseJson<Identity>(value);
+    const identity = await readJson<Identity>(backend, identityKey);
+    if (identity === undefined)
+      throw new NoMemberError(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
     const isRejected = (await backend.get(removedKey)) !== undefined;
     return { identity, state: await loadState(backend, noSink), isRejected };
   });

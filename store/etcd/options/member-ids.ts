@@ -18,7 +18,7 @@ export const memberIdOf = (peerUrls: readonly string[], token: string): string =
  * from the id of a removed member with the same URLs.
  */
 export const newMemberId = (peerUrls: readonly string[], nowMs: number): string =>
-  firstEightBytes([...peerUrls].sort().join(''), String(Math.floor(nowMs / 1000)));
+  memberIdOf(peerUrls, String(Math.floor(nowMs / 1000)));
 
 /** Derives the cluster's id from the ids of its first members, like etcd. 16 hex digits. */
 export const clusterIdOf = (memberIds: readonly string[]): string =>
@@ -34,3 +34,6 @@ export const idOfRestored = (clusterId: string, sha256: string, salt: string): s
 export const idToBigint = (id: string): bigint => (id === '' ? 0n : BigInt(`0x${id}`));
 /** Cached, because a member converts the session id of each entry that it applies. */
 export const idToHex = memoized(64, (id: bigint) => BigInt.asUintN(64, id).toString(16).padStart(16, '0'));
+
+/** etcd writes ids in hex without leading zeros, in backups and in the labels of metrics */
+export const etcdIdText = (id: string): string => idToBigint(id).toString(16);

@@ -24,6 +24,7 @@ import {
   prefixes,
   rangeOf,
   removedKey,
+  readJson,
 } from '../state-machine/records.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
@@ -306,9 +307,9 @@ async function join(parts: IdentityParts): Promise<Identity> {
 export async function withKnownUrls({ options, backend, addresses }: IdentityParts): Promise<EtcdMemberOptions> {
   if (addresses === undefined) return options;
   const own = await addresses.advertised(options);
-  const value = await backend.get(identityKey);
-  if (value === undefined || joins(options)) return own;
-  if (bootstrapOf(own).clusterId === parseJson<Identity>(value).clusterId) return own;
+  const found = await readJson<Identity>(backend, identityKey);
+  if (found === undefined || joins(options)) return own;
+  if (bootstrapOf(own).clusterId === found.clusterId) return own;
   return addresses.described(own, await readPeerUrls(backend));
 }
 
@@ -316,14 +317,13 @@ export async function withKnownUrls({ options, backend, addresses }: IdentityPar
 export async function identifyMember(parts: IdentityParts): Promise<MemberIdentity> {
   const { options, backend } = parts;
   const bootstrap = bootstrapOf(options);
-  const value = await backend.get(identityKey);
-  if (value === undefined) {
+  const found = await readJson<Identity>(backend, identityKey);
+  if (found === undefined) {
     const identity = await newIdentity(parts, bootstrap);
     await backend.write([{ key: identityKey, value: jsonValue(identity) }]);
     await backend.sync();
     return memberIdentityOf(identity, bootstrap);
   }
-  const found = parseJson<Identity>(value);
   const refusal = options.refusalOf?.(found);
   if (refusal !== undefined) throw new UserError(refusal);
   if ((await backend.get(removedKey)) !== undefined) throw new MemberRemovedError(found.memberId, options.dataDir);

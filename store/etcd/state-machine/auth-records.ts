@@ -5,22 +5,21 @@ import type { AuthChange, AuthStore } from '../../auth/auth-store.ts';
 import type { Role, User } from '../../auth/types.ts';
 import type { WriteOp } from '../../backend/backend.ts';
 import { etcd } from './command.ts';
-import { jsonValue, prefixes } from './records.ts';
+import { jsonValue, prefixes, textBytes } from './records.ts';
 
 const userCodec = etcd.codec<UserRecord>('authpb.User');
 const roleCodec = etcd.codec<RoleRecord>('authpb.Role');
-const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
 const nameOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 /** The key of the record that holds the auth revision and whether authentication is enabled. */
-export const authKey = text('x auth');
+export const authKey = textBytes('x auth');
 
 /** Encodes a user as in etcd's database. */
 const encodeUser = ({ name, password, roles, noPassword }: User): Uint8Array =>
-  userCodec.encode({ name: text(name), password, roles, options: { noPassword } });
+  userCodec.encode({ name: textBytes(name), password, roles, options: { noPassword } });
 
 const encodeRole = ({ name, permissions }: Role): Uint8Array =>
-  roleCodec.encode({ name: text(name), keyPermission: permissions });
+  roleCodec.encode({ name: textBytes(name), keyPermission: permissions });
 
 export function parseAuthUser(value: Uint8Array): AuthChange {
   const { name, password, roles, options } = userCodec.decode(value);
@@ -43,7 +42,7 @@ export function parseAuthRole(value: Uint8Array): AuthChange {
 export function authRecord(change: AuthChange): WriteOp {
   if (change.kind === 'meta') return { key: authKey, value: jsonValue(change.value) };
   const prefix = change.kind === 'user' ? prefixes.authUser : prefixes.authRole;
-  const key = text(`${prefix}${change.name}`);
+  const key = textBytes(`${prefix}${change.name}`);
   if (change.value === undefined) return { key, value: undefined };
   return { key, value: change.kind === 'user' ? encodeUser(change.value) : encodeRole(change.value) };
 }

@@ -14,12 +14,13 @@
  *     y identity                           this member's id and cluster id; kept when a snapshot is installed
  *     y removed                            set once this member learns that it was removed from its cluster
  */
+import type { Backend } from '../../backend/backend.ts';
 import { etcd } from './command.ts';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
 import type { Lease, NewRecord, RecordId } from '../../mvcc/types.ts';
 
-const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
-const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
+export const textBytes = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
+export const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 
 export const prefixes = {
   record: 'r',
@@ -33,23 +34,32 @@ export const prefixes = {
   meta: 'x',
   local: 'y',
 } as const;
+export type Prefix = (typeof prefixes)[keyof typeof prefixes];
 /** all keys of one kind of record */
-export const rangeOf = (prefix: (typeof prefixes)[keyof typeof prefixes]) => ({
-  gte: text(prefix),
-  lt: text(String.fromCharCode(prefix.charCodeAt(0) + 1)),
+export const rangeOf = (prefix: Prefix) => ({
+  gte: textBytes(prefix),
+  lt: textBytes(String.fromCharCode(prefix.charCodeAt(0) + 1)),
 });
 export const recordRange = rangeOf(prefixes.record);
 export const localRange = rangeOf(prefixes.local);
-export const replicatedRange = { lt: text('y') };
+export const replicatedRange = { lt: textBytes('y') };
 
-export const indexKey = text('x index');
-export const metaKey = text('x meta');
-export const identityKey = text('y identity');
-export const removedKey = text('y removed');
+export const indexKey = textBytes('x index');
+export const metaKey = textBytes('x meta');
+export const identityKey = textBytes('y identity');
+export const removedKey = textBytes('y removed');
 
-export const jsonValue = (value: unknown): Uint8Array => text(JSON.stringify(value));
+export const jsonValue = (value: unknown): Uint8Array => textBytes(JSON.stringify(value));
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
 export const parseJson = <T>(value: Uint8Array): T => JSON.parse(Buffer.from(value).toString()) as T;
+
+/** Returns undefined if the record is missing. */
+export async function readJson<T>(backend: Pick<Backend, 'get'>, key: Uint8Array): Promise<T | undefined> {
+  const value = await backend.get(key);
+  return value && parseJson<T>(value);
+}
+/** the revisions of a backend that has no `metaKey` yet */
+export const emptyMeta = { revision: 1, compactRevision: -1 };
 
 export function recordKey(record: RecordId): Uint8Array {
   const key = Buffer.allocUnsafe(13);
@@ -85,5 +95,5 @@ export function parseLease(key: Uint8Array, value: Uint8Array): Pick<Lease, 'id'
   return { id, ...parseJson<{ ttl: number; renewals: number }>(value) };
 }
 
-export const namedKey = (prefix: 'm' | 'a' | 's' | 'g', name: string): Uint8Array => text(`${prefix}${name}`);
+export const namedKey = (prefix: 'm' | 'a' | 's' | 'g', name: string): Uint8Array => textBytes(`${prefix}${name}`);
 export const nameOfKey = (key: Uint8Array): string => Buffer.from(key).toString().slice(1);

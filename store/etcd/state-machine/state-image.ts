@@ -1,7 +1,7 @@
 import type { Backend, BackendEntry } from '../../backend/backend.ts';
 import type { StoreMeta } from '../../mvcc/mvcc-store.ts';
 import { DataInconsistencyError } from './errors.ts';
-import { indexKey, jsonValue, metaKey, parseJson, parseRecord, recordKey, recordValue } from './records.ts';
+import { indexKey, jsonValue, metaKey, parseJson, parseRecord, recordKey, recordValue, readJson } from './records.ts';
 
 type Image = AsyncIterable<readonly BackendEntry[]>;
 
@@ -13,8 +13,7 @@ const entryAt = (batch: readonly BackendEntry[], wanted: Uint8Array): BackendEnt
  * happens if other members were started from older copies of their data. The error protects the write's only copy.
  */
 export async function* continuing(backend: Pick<Backend, 'get'>, image: Image): Image {
-  const ownMeta = await backend.get(metaKey);
-  const revision = ownMeta === undefined ? 0 : parseJson<StoreMeta>(ownMeta).revision;
+  const revision = (await readJson<StoreMeta>(backend, metaKey))?.revision ?? 0;
   const key = recordKey({ modRevision: revision, sub: 0 });
   const ours = await backend.get(key);
   // another version may have encoded the same record differently

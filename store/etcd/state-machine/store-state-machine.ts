@@ -27,9 +27,9 @@ import {
   localRange,
   metaKey,
   namedKey,
-  parseJson,
   recordKey,
   replicatedRange,
+  readJson,
 } from './records.ts';
 import { OperationCounts } from './operation-counts.ts';
 import { closingAfter, continuing, imageAsOf } from './state-image.ts';
@@ -255,8 +255,7 @@ export class StoreStateMachine implements StateMachine {
     await this.#writer.flush();
     const snapshot = this.#backend.snapshot();
     try {
-      const value = await snapshot.get(indexKey);
-      const index = value === undefined ? 0 : parseJson<number>(value);
+      const index = (await readJson<number>(snapshot, indexKey)) ?? 0;
       const image = encodeImage(snapshot.entries(replicatedRange));
       return { index, chunks: closingAfter(image, () => snapshot.close()) };
     } catch (error) {

@@ -15,6 +15,7 @@ import {
   prefixes,
   recordRange,
   subOf,
+  emptyMeta,
 } from './records.ts';
 import { Sessions, type SessionRecord } from './sessions.ts';
 import type { MemberRecord } from '../options/member-record.ts';
@@ -50,7 +51,7 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   const auth = new AuthStore();
   const leases: Pick<Lease, 'id' | 'ttl' | 'renewals'>[] = [];
   let index = 0;
-  let meta: MetaRecord = { revision: 1, compactRevision: -1 };
+  let meta = emptyMeta;
   const parsers: Record<string, (key: Uint8Array, value: Uint8Array) => void> = {
     [prefixes.lease]: (key, value) => leases.push(parseLease(key, value)),
     [prefixes.member]: (key, value) => members.set(nameOfKey(key), parseJson<MemberRecord>(value)),

@@ -10,11 +10,13 @@ import type { Identity } from '../state-machine/identity.ts';
 import {
   identityKey,
   metaKey,
-  parseJson,
   parseLease,
   prefixes,
-  recordKey,
   removedKey,
+  emptyMeta,
+  rangeOf,
+  readJson,
+  recordRange,
 } from '../state-machine/records.ts';
 import { type MetaRecord, type StoreState, loadState } from '../state-machine/store-state.ts';
 import { noSink } from '../state-machine/apply-entry.ts';
@@ -34,18 +36,13 @@ export interface StoreReport {
 const leaseKeyBytes = 9;
 
 async function checkRecords(directory: string, backend: Backend): Promise<{ records: number; faults: Fault[] }> {
-  const value = await backend.get(metaKey);
-  const meta = value === undefined ? { revision: 1, compactRevision: -1 } : parseJson<MetaRecord>(value);
-  const check = new RecordCheck(directory, meta);
+  const check = new RecordCheck(directory, (await readJson<MetaRecord>(backend, metaKey)) ?? emptyMeta);
   const faults = new Faults();
   const leases = new Set<bigint>();
-  const first = recordKey({ modRevision: 0, sub: 0 });
-  const behind = new Uint8Array([first[0]! + 1]);
-  for await (const batch of backend.entries({ gte: first.subarray(0, 1), lt: behind })) {
-    for (const { key, value: bytes } of batch) check.add(key, bytes);
+  for await (const batch of backend.entries(recordRange)) {
+    for (const { key, value } of batch) check.add(key, value);
   }
-  const lease = prefixes.lease.charCodeAt(0);
-  for await (const batch of backend.entries({ gte: new Uint8Array([lease]), lt: new Uint8Array([lease + 1]) })) {
+  for await (const batch of backend.entries(rangeOf(prefixes.lease))) {
     for (const entry of batch) {
       if (entry.key.length === leaseKeyBytes) leases.add(parseLease(entry.key, entry.value).id);
       else faults.add({ file: directory, what: `a lease's key has ${entry.key.length} bytes` });
@@ -55,8 +52,7 @@ async function checkRecords(directory: string, backend: Backend): Promise<{ reco
 }
 
 async function checkContent(directory: string, backend: Backend): Promise<StoreReport> {
-  const found = await backend.get(identityKey);
-  const identity = found && parseJson<Identity>(found);
+  const identity = await readJson<Identity>(backend, identityKey);
   const removed = (await backend.get(removedKey)) !== undefined;
   const { records, faults } = await checkRecords(directory, backend);
   let state: StoreState | undefined;
