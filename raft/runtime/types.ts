@@ -129,11 +129,8 @@ export interface NodeStatus extends RaftStatus {
 /** The error of a proposal, a read barrier or a leadership transfer. `kind` tells a client whether it may retry. */
 export class RaftUnavailableError extends Error {
   override name = 'RaftUnavailableError';
-  /**
-   * 'no-leader': nothing was proposed. 'leader-changed', 'timeout', 'stopped': the outcome is unknown. 'too-many':
-   * refused because of a limit.
-   */
-  readonly kind: 'no-leader' | 'leader-changed' | 'timeout' | 'stopped' | 'too-many';
+  /** 'no-leader': nothing was proposed. 'timeout', 'stopped': the outcome is unknown. 'too-many': above a limit. */
+  readonly kind: 'no-leader' | 'timeout' | 'stopped' | 'too-many';
   constructor(kind: RaftUnavailableError['kind'], message: string) {
     super(message);
     this.kind = kind;

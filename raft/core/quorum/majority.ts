@@ -27,7 +27,7 @@ export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) =
 /** Tallies a vote. `votes` returns whether a voter has granted its vote, or undefined if it has not answered yet. */
 export function majorityVote(voters: ReadonlySet<NodeId>, votes: (id: NodeId) => boolean | undefined): VoteResult {
   if (voters.size === 0) return 'won';
-  const needed = Math.floor(voters.size / 2) + 1;
+  const needed = quorumOf(voters.size);
   let granted = 0;
   let missing = 0;
   for (const id of voters) {
@@ -38,3 +38,6 @@ export function majorityVote(voters: ReadonlySet<NodeId>, votes: (id: NodeId) =>
   if (granted >= needed) return 'won';
   return granted + missing >= needed ? 'pending' : 'lost';
 }
+
+/** The size of the smallest majority. */
+export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;

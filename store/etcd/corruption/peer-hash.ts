@@ -2,8 +2,6 @@ import { sleep } from '../../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { noSink } from '../state-machine/apply-entry.ts';
-import { etcdError } from '../state-machine/errors.ts';
-import { idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { MemberHash, HashRequest } from '../driver/ask-peer.ts';
 
@@ -34,8 +32,7 @@ export const hashScheme = fingerprint();
  * Throws if it has already compacted past the requested revision.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
-  const { stateMachine, clock, node, clusterId } = context;
-  if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');
+  const { stateMachine, clock, node } = context;
   const deadlineMs = clock.monotonicMs() + Math.min(request.waitMs, waitMsMax);
   const behind = (): boolean => {
     const { revision, compactRevision, compactPending } = stateMachine.state.mvcc;

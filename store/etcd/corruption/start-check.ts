@@ -1,6 +1,6 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
-import type { CallPeer, HashRequest, MemberHash } from '../driver/ask-peer.ts';
+import { type CallPeer, type HashRequest, type MemberHash, callAnyUrl } from '../driver/ask-peer.ts';
 import { DataInconsistencyError } from '../state-machine/errors.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
@@ -19,16 +19,12 @@ export interface StartCheckParts {
 const askTimeoutMs = 2000;
 
 async function ask(callPeer: CallPeer, urls: readonly string[], request: HashRequest): Promise<HashAnswer | string> {
-  let trouble = 'it has no peer URL';
-  for (const url of urls) {
-    try {
-      const answer = (await callPeer(url, hashPath, request, askTimeoutMs)) as HashAnswer;
-      return answer.scheme === hashScheme ? answer : 'it uses a different hash algorithm';
-    } catch (error) {
-      trouble = messageOf(error);
-    }
+  try {
+    const answer = await callAnyUrl<HashAnswer>(callPeer, urls, hashPath, request, askTimeoutMs);
+    return answer.scheme === hashScheme ? answer : 'it uses a different hash algorithm';
+  } catch (error) {
+    return messageOf(error);
   }
-  return trouble;
 }
 
 /**

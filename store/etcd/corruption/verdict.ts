@@ -1,4 +1,5 @@
 import { addToGroup } from '../../../base/grouped.ts';
+import { quorumOf } from '../../../raft/core/quorum/majority.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 
@@ -25,8 +26,7 @@ export function judge(own: MemberHash, answers: readonly MemberHash[], memberCou
   }
   const all = [...groups.values()];
   if (all.length === 1) return { kind: 'same', checked: all[0]!.length };
-  const quorum = Math.floor(memberCount / 2) + 1;
-  const majority = all.find((group) => group.length >= quorum);
+  const majority = all.find((group) => group.length >= quorumOf(memberCount));
   if (majority === undefined) return { kind: 'split', groups: all };
   return { kind: 'odd', members: all.filter((group) => group !== majority).flat() };
 }

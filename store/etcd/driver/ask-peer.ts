@@ -1,6 +1,30 @@
 /** Sends one request to a peer port and returns its response. Rejects on a GrpcError or a timeout. */
 export type CallPeer = (url: string, path: string, request: object, timeoutMs: number) => Promise<object>;
 
+/** Encodes the messages of Kuorum's own gRPC methods. An empty message counts as `{}`. */
+export const jsonCodec = {
+  encode: (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value)),
+  decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString() || '{}'),
+};
+
+/** Calls a peer at each of its URLs in turn, and returns the first response. Rejects with the last error. */
+export async function callAnyUrl<Answer>(
+  callPeer: CallPeer,
+  urls: readonly string[],
+  path: string,
+  request: object,
+  timeoutMs: number,
+): Promise<Answer> {
+  for (const [i, url] of urls.entries()) {
+    try {
+      return (await callPeer(url, path, request, timeoutMs)) as Answer;
+    } catch (error) {
+      if (i === urls.length - 1) throw error;
+    }
+  }
+  throw new Error('it has no peer URL');
+}
+
 export interface LeaseTimeRequest {
   readonly clusterId: string;
   /** 16 hex digits */

@@ -128,8 +128,10 @@ export type BootstrapOptions = Pick<
   'name' | 'initialCluster' | 'founders' | 'initialClusterToken' | 'initialAdvertisePeerUrls'
 >;
 
-/**
- * Computes the ids of a new cluster's members; every member gets the same result.
+/** Joins URLs in sorted order, so that lists can be compared. */
+export const urlsText = (urls: readonly string[]): string => [...urls].sort().join();
+
+/** Computes the ids of a new cluster's members; every member gets the same result.
  * Throws if flags contradict each other.
  */
 export function bootstrapOf(options: BootstrapOptions): Bootstrap {
@@ -140,17 +142,17 @@ export function bootstrapOf(options: BootstrapOptions): Bootstrap {
     const known = Object.keys(initialCluster).join(', ');
     throw new Error(`couldn't find local name "${name}" in the initial cluster configuration, which has: ${known}`);
   }
-  const same = (urls: readonly string[]): string => [...urls].sort().join(',');
-  if (same(own) !== same(initialAdvertisePeerUrls)) {
+  if (urlsText(own) !== urlsText(initialAdvertisePeerUrls)) {
     throw new Error(
-      `--initial-cluster has ${name}=${same(own)} but --initial-advertise-peer-urls is ${same(initialAdvertisePeerUrls)}: they must be the same`,
+      `--initial-cluster has ${name}=${urlsText(own)} but --initial-advertise-peer-urls is ${urlsText(initialAdvertisePeerUrls)}: they must be the same`,
     );
   }
   const members = new Map<string, MemberRecord>();
   for (const [peer, peerUrls] of Object.entries(initialCluster)) {
     if (options.founders?.includes(peer) === false) continue;
     const id = memberIdOf(peerUrls, token);
-    if (members.has(id)) throw new Error(`the initial cluster has two members with the peer URLs ${same(peerUrls)}`);
+    if (members.has(id))
+      throw new Error(`the initial cluster has two members with the peer URLs ${urlsText(peerUrls)}`);
     members.set(id, { name: peer, peerUrls, clientUrls: [] });
   }
   return { memberId: memberIdOf(own, token), clusterId: clusterIdOf([...members.keys()]), members };

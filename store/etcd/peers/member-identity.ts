@@ -10,6 +10,7 @@ import {
   type EtcdMemberOptions,
   bootstrapOf,
   memberDefaults,
+  urlsText,
 } from '../options/member-options.ts';
 import type { HoldPorts } from './hold-ports.ts';
 import type { PeerAddresses } from './peer-addresses.ts';
@@ -73,7 +74,7 @@ const memberIdentityOf = (
   initialState: joined ? 'existing' : 'new',
 });
 
-const sameUrls = (a: readonly string[], b: readonly string[]): boolean => [...a].sort().join() === [...b].sort().join();
+const sameUrls = (a: readonly string[], b: readonly string[]): boolean => urlsText(a) === urlsText(b);
 
 /** The ids of all current and former members. */
 export type KnownIds = Pick<ReadonlySet<string>, 'has'>;

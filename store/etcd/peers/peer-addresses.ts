@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { addressOf } from '../../../base/net/host-port.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
-import type { EtcdMemberOptions } from '../options/member-options.ts';
+import { type EtcdMemberOptions, urlsText } from '../options/member-options.ts';
 
 /** Resolves with an address of the host. Rejects if the name is unknown. */
 export type ResolveHost = (host: string) => Promise<string>;
@@ -20,8 +20,6 @@ const timeoutMs = 30_000;
 const retryMs = 1000;
 
 type PeerUrls = readonly string[];
-
-const sorted = (urls: PeerUrls): string => [...urls].sort().join();
 
 /** The command-line options that a member checks against the cluster's member list. */
 export type DescribedMembers = Pick<EtcdMemberOptions, 'name' | 'initialCluster' | 'initialAdvertisePeerUrls'>;
@@ -40,7 +38,7 @@ export class PeerAddresses {
 
   /** Finds the URL list in `known` that resolves to the same addresses as `urls`. Falls back to `urls`. */
   async spelledAs<Urls extends PeerUrls>(urls: Urls, known: readonly Urls[]): Promise<Urls> {
-    const exact = known.find((each) => sorted(each) === sorted(urls));
+    const exact = known.find((each) => urlsText(each) === urlsText(urls));
     if (exact !== undefined) return exact;
     for (const each of known) {
       if (each.length === urls.length && (await this.#resolveUrls(each)) === (await this.#resolveUrls(urls)))
@@ -64,12 +62,12 @@ export class PeerAddresses {
     own: PeerUrls | undefined = options.initialCluster[options.name],
   ): Promise<Options> {
     const { initialAdvertisePeerUrls: urls } = options;
-    if (own === undefined || sorted(own) === sorted(urls)) return options;
+    if (own === undefined || urlsText(own) === urlsText(urls)) return options;
     return { ...options, initialAdvertisePeerUrls: await this.spelledAs(urls, [own]) };
   }
 
   async #resolveUrls(urls: PeerUrls): Promise<string> {
-    return sorted(await Promise.all(urls.map((url) => this.#resolveUrl(url))));
+    return urlsText(await Promise.all(urls.map((url) => this.#resolveUrl(url))));
   }
 
   async #resolveUrl(url: string): Promise<string> {

@@ -1,9 +1,16 @@
 /** The non-Raft requests that members send to each other on the peer port. Messages are JSON. */
 import { GrpcError, grpcCode, type GrpcCode, type Method } from '../../../wire/grpc/server.ts';
-import { promoteHere } from '../services/cluster-service.ts';
+import { promoteHere, isNotLeader } from '../services/cluster-service.ts';
 import { type HashAnswer, answerHash, hashPath, hashScheme } from '../corruption/peer-hash.ts';
-import type { LeaseTimeAnswer, LeaseTimeRequest, HashRequest, CallPeer, AskPeer } from '../driver/ask-peer.ts';
-import { etcdError, toGrpcError } from '../state-machine/errors.ts';
+import {
+  type LeaseTimeAnswer,
+  type LeaseTimeRequest,
+  type CallPeer,
+  type AskPeer,
+  callAnyUrl,
+  jsonCodec,
+} from '../driver/ask-peer.ts';
+import { etcdError, throwGrpcError } from '../state-machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { answerLeaseTime, leaseTimePath } from '../services/lease-time.ts';
 import type { MemberContext } from '../driver/member-context.ts';
@@ -25,11 +32,6 @@ interface PromoteRequest {
   readonly id: string;
 }
 
-const jsonCodec = {
-  encode: (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value)),
-  decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString() || '{}'),
-};
-
 function clusterInfo({ clusterId, restoredFor, stateMachine }: MemberContext): ClusterInfo {
   const { members, removed } = stateMachine.state;
   return {
@@ -47,42 +49,22 @@ export function peerMethods(context: () => MemberContext | undefined): Method[] 
     if (found === undefined) throw new GrpcError(grpcCode.unavailable, 'this member is starting');
     return found;
   };
-  const codecs = { request: jsonCodec, response: jsonCodec };
+  const common = { kind: 'unary', request: jsonCodec, response: jsonCodec } as const;
+  /** Defines a method that serves only members of this cluster. */
+  const forMembers = (path: string, answer: (context: MemberContext, request: never) => Promise<object>): Method => ({
+    ...common,
+    path,
+    async handle(request: { readonly clusterId: string }) {
+      const found = ready();
+      if (request.clusterId !== idToHex(found.clusterId)) throw etcdError('cluster-id-mismatch');
+      return answer(found, request as never).catch(throwGrpcError);
+    },
+  });
   return [
-    { kind: 'unary', path: membersPath, ...codecs, handle: () => clusterInfo(ready()) },
-    {
-      kind: 'unary',
-      path: hashPath,
-      ...codecs,
-      async handle(request: HashRequest) {
-        try {
-          return await answerHash(ready(), request);
-        } catch (error) {
-          throw toGrpcError(error);
-        }
-      },
-    },
-    {
-      kind: 'unary',
-      path: leaseTimePath,
-      ...codecs,
-      handle: (request: LeaseTimeRequest) => answerLeaseTime(ready(), request),
-    },
-    {
-      kind: 'unary',
-      path: promotePath,
-      ...codecs,
-      async handle({ clusterId, id }: PromoteRequest) {
-        const found = ready();
-        if (clusterId !== idToHex(found.clusterId)) throw etcdError('cluster-id-mismatch');
-        try {
-          await promoteHere(found, id);
-          return {};
-        } catch (error) {
-          throw toGrpcError(error);
-        }
-      },
-    },
+    { ...common, path: membersPath, handle: () => clusterInfo(ready()) },
+    forMembers(hashPath, answerHash),
+    forMembers(leaseTimePath, answerLeaseTime),
+    forMembers(promotePath, (found, { id }: PromoteRequest) => promoteHere(found, id).then(() => ({}))),
   ];
 }
 
@@ -93,41 +75,30 @@ const retryableCodes: ReadonlySet<GrpcCode> = new Set([
 ]);
 
 export function askPeerThrough(call: CallPeer | undefined, context: () => MemberContext, timeoutMs: number): AskPeer {
+  const urlsOf = (id: string): readonly string[] => context().stateMachine.state.members.get(id)?.peerUrls ?? [];
+  /** undefined if the peer does not answer; the caller then asks again later, or asks a new leader */
+  const ask = async <Answer>(id: string, path: string, request: object): Promise<Answer | undefined> =>
+    call && callAnyUrl<Answer>(call, urlsOf(id), path, request, timeoutMs).catch(() => undefined);
   return {
     canAsk: call !== undefined,
     async hash(id, request) {
-      for (const url of context().stateMachine.state.members.get(id)?.peerUrls ?? []) {
-        try {
-          const answer = (await call?.(url, hashPath, request, timeoutMs)) as HashAnswer | undefined;
-          return answer?.scheme === hashScheme ? answer : undefined;
-        } catch {
-          // try the peer's next URL; the next corruption check asks again
-        }
-      }
-      return undefined;
+      const answer = await ask<HashAnswer>(id, hashPath, request);
+      return answer?.scheme === hashScheme ? answer : undefined;
     },
-    async leaseTime(leader, id) {
-      const { stateMachine, clusterId } = context();
-      const request: LeaseTimeRequest = { clusterId: idToHex(clusterId), id: idToHex(id) };
-      for (const url of stateMachine.state.members.get(leader)?.peerUrls ?? []) {
-        try {
-          return (await call?.(url, leaseTimePath, request, timeoutMs)) as LeaseTimeAnswer | undefined;
-        } catch {
-          // try the leader's next URL; after the last one, the caller may ask a new leader
-        }
-      }
-      return undefined;
+    leaseTime(leader, id) {
+      const request: LeaseTimeRequest = { clusterId: idToHex(context().clusterId), id: idToHex(id) };
+      return ask<LeaseTimeAnswer>(leader, leaseTimePath, request);
     },
     async promote(leader, id) {
-      const { stateMachine, clusterId } = context();
+      const { clusterId } = context();
       if (call === undefined) return false;
-      for (const url of stateMachine.state.members.get(leader)?.peerUrls ?? []) {
+      for (const url of urlsOf(leader)) {
         try {
           await call(url, promotePath, { clusterId: idToHex(clusterId), id } satisfies PromoteRequest, timeoutMs);
           return true;
         } catch (error) {
           const final = error instanceof GrpcError && !retryableCodes.has(error.code);
-          if (final && error.message !== etcdError('not-leader').message) throw error;
+          if (final && !isNotLeader(error)) throw error;
         }
       }
       return false;

@@ -1,22 +1,19 @@
 import { messageOf } from '../../../base/message-of.ts';
+import { quorumOf } from '../../../raft/core/quorum/majority.ts';
 import { idToHex } from '../options/member-ids.ts';
-import type { CallPeer } from '../driver/ask-peer.ts';
+import { type CallPeer, callAnyUrl } from '../driver/ask-peer.ts';
 import { membersPath, type ClusterInfo } from './peer-service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 const askEveryMs = 2000;
 const askTimeoutMs = 1000;
 
-async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<string | undefined> {
-  for (const url of urls) {
-    try {
-      return ((await callPeer(url, membersPath, {}, askTimeoutMs)) as ClusterInfo).clusterId;
-    } catch {
-      // try the peer's next URL; the next check asks again
-    }
-  }
-  return undefined;
-}
+/** Undefined if the peer does not answer; the next check asks again. */
+const clusterAt = (urls: readonly string[], callPeer: CallPeer): Promise<string | undefined> =>
+  callAnyUrl<ClusterInfo>(callPeer, urls, membersPath, {}, askTimeoutMs).then(
+    ({ clusterId }) => clusterId,
+    () => undefined,
+  );
 
 /**
  * Returns the cluster IDs of the voters that belong to another cluster. Returns an empty list if the remaining
@@ -30,8 +27,7 @@ async function foreignClusterIds(
   const others = voters.filter(([id]) => id !== node.id);
   const clusters = await Promise.all(others.map(([, { peerUrls }]) => clusterAt(peerUrls, callPeer)));
   const foreignIds = clusters.filter((id) => id !== undefined && id !== idToHex(clusterId)) as string[];
-  const quorum = Math.floor(voters.length / 2) + 1;
-  return voters.length - foreignIds.length < quorum ? foreignIds : [];
+  return voters.length - foreignIds.length < quorumOf(voters.length) ? foreignIds : [];
 }
 
 /**

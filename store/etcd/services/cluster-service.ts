@@ -97,7 +97,7 @@ export async function promoteHere(context: MemberContext, id: string): Promise<v
   await change(context, { kind: 'promote', id });
 }
 
-const isNotLeader = (error: unknown): boolean =>
+export const isNotLeader = (error: unknown): boolean =>
   error instanceof GrpcError && error.message === etcdError('not-leader').message;
 
 /** Promotes a learner through the current leader, because only the leader knows whether the learner has caught up. */

@@ -1,6 +1,7 @@
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Method } from '../../../wire/grpc/server.ts';
 import type { LeaderRecord } from '../../../raft/runtime/types.ts';
+import { jsonCodec } from '../driver/ask-peer.ts';
 import { alarmsOf } from '../state-machine/alarms.ts';
 import { authHash } from '../state-machine/auth-records.ts';
 import { membersOf } from './cluster-service.ts';
@@ -129,10 +130,6 @@ export function describe(context: MemberContext): MemberDescription {
 const hashWaitMs = 300;
 
 const emptyCodec = { encode: () => new Uint8Array(0), decode: () => ({}) };
-const jsonCodec = {
-  encode: (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value)),
-  decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString()),
-};
 
 /** The gRPC method Describe. Its response is encoded as JSON, not protobuf. */
 export const describeMethods = (context: MemberContext): Method[] => [

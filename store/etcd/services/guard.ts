@@ -1,5 +1,5 @@
 import type { CallContext, Method, ServerStream } from '../../../wire/grpc/server.ts';
-import { toGrpcError } from '../state-machine/errors.ts';
+import { throwGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { type AccessRule, accessRule } from '../auth/access-rules.ts';
 
@@ -15,13 +15,8 @@ export const guarded = (
 function guardedOne(context: MemberContext, method: Method): Method {
   const rule = accessRule(method.path);
   if (rule === undefined) return method;
-  const allowed = async (wanted: AccessRule, call: CallContext): Promise<void> => {
-    try {
-      await context.auth.require(wanted, call);
-    } catch (error) {
-      throw toGrpcError(error);
-    }
-  };
+  const allowed = (wanted: AccessRule, call: CallContext): Promise<void> =>
+    context.auth.require(wanted, call).catch(throwGrpcError);
   if (method.kind !== 'unary') {
     const { handle } = method;
     return {

@@ -1,6 +1,6 @@
 import { sleep } from '../../../base/clock.ts';
 import { etcdError } from '../state-machine/errors.ts';
-import { idToBigint, idToHex } from '../options/member-ids.ts';
+import { idToBigint } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { LeaseTimeRequest, LeaseTimeAnswer } from '../driver/ask-peer.ts';
 
@@ -10,10 +10,9 @@ const retryPauseMs = 50;
 
 /** Tells a peer a lease's remaining time. Throws if this member does not lead. */
 export async function answerLeaseTime(
-  { node, barrier, lessor, clusterId }: MemberContext,
+  { node, barrier, lessor }: MemberContext,
   request: LeaseTimeRequest,
 ): Promise<LeaseTimeAnswer> {
-  if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');
   // a follower with a faster disk can acknowledge a grant or a renewal before the leader has applied it
   await barrier.wait();
   if (node.standing.role !== 'leader') throw etcdError('not-leader');

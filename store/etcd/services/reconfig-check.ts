@@ -1,3 +1,4 @@
+import { quorumOf } from '../../../raft/core/quorum/majority.ts';
 import type { EtcdErrorName } from '../state-machine/errors.ts';
 import type { MemberChange } from '../state-machine/member-change.ts';
 import type { MemberRecord } from '../options/member-record.ts';
@@ -15,8 +16,6 @@ export interface ClusterView {
   /** how long a member must be connected to count as healthy */
   readonly healthyAfterMs: number;
 }
-
-const quorumOf = (count: number): number => Math.floor(count / 2) + 1;
 
 /** counts the members that have started; an added member has no name until its first start */
 const started = (members: readonly (readonly [string, MemberRecord])[]): number =>
@@ -46,20 +45,17 @@ function faultOfRemoving(view: ClusterView, voters: Voters, { id }: MemberChange
   // removing a member that is down does not reduce the number of healthy members
   if (id !== view.id && view.connectedMs(id) === undefined) return undefined;
   const active = voters.filter(([voter]) => healthy(view, voter)).length;
-  return active - 1 < 1 + Math.floor((voters.length - 1) / 2) ? 'unhealthy-cluster' : undefined;
+  return active - 1 < quorumOf(voters.length - 1) ? 'unhealthy-cluster' : undefined;
 }
 
-function faultOfPromoting(_view: ClusterView, voters: Voters): EtcdErrorName | undefined {
+function faultOfPromoting(voters: Voters): EtcdErrorName | undefined {
   return started(voters) + 1 < quorumOf(voters.length + 1) ? 'not-enough-started' : undefined;
 }
-
-const checks: Record<
-  MemberChange['kind'],
-  (view: ClusterView, voters: Voters, change: MemberChange) => EtcdErrorName | undefined
-> = { add: faultOfAdding, remove: faultOfRemoving, promote: faultOfPromoting, update: () => undefined };
 
 /** Returns the reason why the change is unsafe now; undefined if it is safe. */
 export function reconfigFault(view: ClusterView, change: MemberChange): EtcdErrorName | undefined {
   const voters = [...view.members].filter(([, { learner }]) => learner !== true);
-  return checks[change.kind](view, voters, change);
+  if (change.kind === 'add') return faultOfAdding(view, voters, change);
+  if (change.kind === 'remove') return faultOfRemoving(view, voters, change);
+  return change.kind === 'promote' ? faultOfPromoting(voters) : undefined;
 }

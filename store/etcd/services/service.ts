@@ -1,7 +1,7 @@
 import type { RangeRequest } from '../../../wire/proto/etcd-types.ts';
 import type { CallContext, Method, StreamHandler, UnaryHandler } from '../../../wire/grpc/server.ts';
 import { etcd } from '../state-machine/command.ts';
-import { etcdError, toGrpcError } from '../state-machine/errors.ts';
+import { etcdError, toGrpcError, throwGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 /** True if the client wants the call to fail when this member has no leader. */
@@ -48,10 +48,6 @@ const learnersAnswer: Readonly<Record<string, (request: unknown) => boolean>> = 
 export const isLearner = ({ node, stateMachine }: Pick<MemberContext, 'node' | 'stateMachine'>): boolean =>
   stateMachine.state.members.get(node.id)?.learner === true;
 
-function rethrown(error: unknown): never {
-  throw toGrpcError(error);
-}
-
 /**
  * Defines a unary method. If `handle` returns a promise, `complete` transforms its result. `complete` runs in the same
  * `then` as the error conversion, which saves one promise per call.
@@ -74,7 +70,7 @@ export function unary<Req, Res>(
         if (needsLeader(call) && context.node.standing.leader === '') throw etcdError('no-leader');
         if (isLearner(context) && learnersAnswer[path]?.(request) !== true) throw etcdError('not-for-learners');
         const answer = handle(request, call);
-        return answer instanceof Promise ? answer.then(complete, rethrown) : answer;
+        return answer instanceof Promise ? answer.then(complete, throwGrpcError) : answer;
       } catch (error) {
         throw toGrpcError(error);
       }

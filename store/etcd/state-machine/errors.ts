@@ -1,7 +1,7 @@
 import { type GrpcCode, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { AuthError } from '../../auth/types.ts';
-import { type MvccErrorKind, MvccError } from '../../mvcc/types.ts';
+import { MvccError } from '../../mvcc/types.ts';
 
 /** etcd's errors, keyed by our own short names. Clients recognize an error by its exact message. */
 const registry = {
@@ -23,7 +23,6 @@ const registry = {
   'lease-ttl-too-large': [grpcCode.outOfRange, 'etcdserver: too large lease TTL'],
   'no-leader': [grpcCode.unavailable, 'etcdserver: no leader'],
   'not-leader': [grpcCode.failedPrecondition, 'etcdserver: not leader'],
-  'leader-changed': [grpcCode.unavailable, 'etcdserver: leader changed'],
   'member-exists': [grpcCode.failedPrecondition, 'etcdserver: member ID already exist'],
   'member-not-found': [grpcCode.notFound, 'etcdserver: member not found'],
   'member-bad-urls': [grpcCode.invalidArgument, 'etcdserver: given member URLs are invalid'],
@@ -83,18 +82,8 @@ export function etcdError(name: EtcdErrorName): GrpcError {
   return new GrpcError(code, text);
 }
 
-const mvccNames: Readonly<Record<MvccErrorKind, EtcdErrorName>> = {
-  compacted: 'compacted',
-  'future-revision': 'future-revision',
-  'lease-not-found': 'lease-not-found',
-  'lease-exists': 'lease-exists',
-  'lease-ttl-too-large': 'lease-ttl-too-large',
-  'key-not-found': 'key-not-found',
-};
-
 const raftNames: Readonly<Record<RaftUnavailableError['kind'], EtcdErrorName>> = {
   'no-leader': 'no-leader',
-  'leader-changed': 'leader-changed',
   timeout: 'timeout',
   stopped: 'stopped',
   'too-many': 'too-many-requests',
@@ -102,10 +91,13 @@ const raftNames: Readonly<Record<RaftUnavailableError['kind'], EtcdErrorName>> =
 
 /** Converts auth, MVCC and Raft errors to etcd's gRPC errors. Returns other errors unchanged. */
 export function toGrpcError(error: unknown): unknown {
-  if (error instanceof AuthError) return etcdError(error.kind);
-  if (error instanceof MvccError) return etcdError(mvccNames[error.kind]);
+  if (error instanceof AuthError || error instanceof MvccError) return etcdError(error.kind);
   if (error instanceof RaftUnavailableError) return etcdError(raftNames[error.kind]);
   return error;
+}
+
+export function throwGrpcError(error: unknown): never {
+  throw toGrpcError(error);
 }
 
 /** This member's data differs from that of the others. */
