@@ -1,3 +1,4 @@
+import { sameBytes } from '../mvcc/key-name.ts';
 import { PermittedRanges } from './permitted-ranges.ts';
 import { AuthError, permissionType, root, type AuthInfo, type Permission, type Role, type User } from './types.ts';
 
@@ -28,7 +29,6 @@ const rootPermission: Permission = {
 /** Compares by UTF-8 bytes, as etcd does. JavaScript's default order uses UTF-16 units. */
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 const sortedNames = (names: Iterable<string>): string[] => [...names].sort(byBytes);
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 const isAdmin = ({ roles }: User): boolean => roles.includes(root);
 
 function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boolean {

@@ -5,7 +5,7 @@ import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { silentLog, type Log } from '../../base/log.ts';
-import { isMissing } from '../../base/files/is-missing.ts';
+import { isMissing, undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { nextTurn } from '../../base/time/slices.ts';
@@ -53,10 +53,6 @@ const readBatchBytes = 1024 * 1024;
 const replaceBatchBytes = 4 * 1024 * 1024;
 const opsPerTurn = 5000;
 const views = { keyEncoding: 'view', valueEncoding: 'view' } as const;
-
-function undefinedIfMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== 'ENOENT') throw error;
-}
 
 function damagedStore(location: string, detail: string, options?: ErrorOptions): BackendError {
   const advice = 'move the data directory away and let this member join again, or restore a backup';

@@ -1,5 +1,5 @@
 import { partitionPoint } from '../../base/partition-point.ts';
-import { keyRange, type KeyName } from './key-name.ts';
+import { keyRange, type KeyName, compareNames } from './key-name.ts';
 
 /** [start, end); `end` undefined: no upper bound */
 export interface KeyInterval {
@@ -27,7 +27,7 @@ export class KeyIntervals {
   constructor(intervals: readonly KeyInterval[]) {
     const sorted = intervals
       .filter(({ start, end }) => end === undefined || start < end)
-      .sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0));
+      .sort((a, b) => compareNames(a.start, b.start));
     const merged: KeyInterval[] = [];
     for (const next of sorted) {
       const last = merged[merged.length - 1];

@@ -16,6 +16,8 @@ export const keyBytes = (name: KeyName): Uint8Array => {
   return bytes;
 };
 
+export const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
+
 /** The keys in [start, end), with no upper bound if `end` is undefined. If `single` is true, only the key `start`. */
 export interface KeyRange {
   readonly start: KeyName;

@@ -3,7 +3,7 @@ import t from 'tap';
 import { type Random, seededRandom } from '../../base/random.ts';
 import { loadProto } from '../../wire/proto/load.ts';
 import { etcdProto } from '../../wire/proto/etcd.ts';
-import { keyBytes, keyName } from './key-name.ts';
+import { keyBytes, keyName, sameBytes } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
 import { noPosition, RecordLog } from './record-log.ts';
 import { readMessage } from './record-message.ts';
@@ -11,7 +11,6 @@ import type { KeyValue, NewRecord } from './types.ts';
 
 const response = loadProto(etcdProto).codec('etcdserverpb.RangeResponse');
 const keyValue = loadProto(etcdProto).codec<KeyValue>('mvccpb.KeyValue');
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
 /** Sizes and numbers are near the values at which a varint gets longer. */
 function randomRecord(random: Random): NewRecord {

@@ -1,13 +1,9 @@
 import { open, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
+import type { FileFault } from './check-level-files.ts';
 import { scanLevelLog } from './log-scan.ts';
-
-export interface Gap {
-  readonly file: string;
-  readonly offset: number;
-  readonly what: string;
-}
 
 /**
  * Truncates LevelDB's write-ahead log at its first gap. A power failure can lose an earlier part of an unsynced log and
@@ -17,11 +13,8 @@ export interface Gap {
  * Call this before you open the database. The call is harmless if another process has the database open, because a log
  * in use has no gap.
  */
-export async function cutAtGap(database: string): Promise<Gap | undefined> {
-  const names = await readdir(database).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+export async function cutAtGap(database: string): Promise<FileFault | undefined> {
+  const names = (await readdir(database).catch(undefinedIfMissing)) ?? [];
   const logs = names.filter((name) => name.endsWith('.log')).sort((a, b) => parseInt(a, 10) - parseInt(b, 10));
   for (const [i, name] of logs.entries()) {
     const file = join(database, name);

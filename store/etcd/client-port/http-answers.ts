@@ -6,4 +6,5 @@ export const plain = (status: number, body: string, more: Readonly<Record<string
   body: Buffer.from(body),
 });
 
-export const notFound = (): HttpAnswer => plain(404, '404 page not found\n', { 'x-content-type-options': 'nosniff' });
+export const nosniff = { 'x-content-type-options': 'nosniff' };
+export const notFound = (): HttpAnswer => plain(404, '404 page not found\n', nosniff);

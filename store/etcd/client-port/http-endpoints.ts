@@ -65,16 +65,9 @@ export function httpEndpoints(context: MemberContext, gateway?: HttpHandler): Ht
     const { name, rest, query } = pathOf(request);
     // /v3beta/ is an older name for /v3/
     if (gateway !== undefined && rest.length > 0 && (name === 'v3' || name === 'v3beta')) {
-      return gateway(name === 'v3' ? request : renamed(request, `/v3/${rest.join('/')}`));
+      return gateway(name === 'v3' ? request : { ...request, path: `/v3/${rest.join('/')}` });
     }
     if (name === 'version') return wrongMethod(request) ?? version({ context, rest, query });
     return monitoring(request);
   };
 }
-
-/**
- * Returns the request with another path. The result inherits the properties instead of copying them, because `request`
- * may be a class instance
- */
-const renamed = (request: HttpRequest, path: string): HttpRequest =>
-  Object.create(request, { path: { value: path } }) as HttpRequest;

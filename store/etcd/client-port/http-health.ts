@@ -1,15 +1,14 @@
-import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import type { HttpAnswer, HttpRequest } from '../../../wire/grpc/server.ts';
-import { alarmNames, alarmsOf } from '../state-machine/alarms.ts';
-import { notFound, plain } from './http-answers.ts';
+import { alarmNames, alarmsOf, alarmKind, isRaised } from '../state-machine/alarms.ts';
+import { notFound, plain, nosniff } from './http-answers.ts';
 import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 /** A health check. Returns undefined if it passes, and otherwise etcd's error message. */
 type Check = (context: MemberContext) => string | undefined | Promise<string | undefined>;
 
-const corrupt = 2;
 const logPollMs = 10;
 const logTimeoutMs = 5000;
 
@@ -18,17 +17,18 @@ const logTimeoutMs = 5000;
  * Unlike in etcd, reads do not wait for the Raft log here, so a read alone would not detect a stuck disk.
  */
 async function logWritten({ node, clock }: MemberContext): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + logTimeoutMs;
   const wanted = node.status().lastIndex;
-  for (let now = node.status(); now.durable < Math.min(wanted, now.lastIndex); now = node.status()) {
-    if (clock.monotonicMs() >= deadlineMs) throw new Error('the disk with the Raft log does not respond');
-    await sleep(logPollMs, clock);
-  }
+  const isWritten = (): boolean => {
+    const { durable, lastIndex } = node.status();
+    return durable >= Math.min(wanted, lastIndex);
+  };
+  if (await pollUntil(isWritten, logTimeoutMs, logPollMs, { clock })) return;
+  throw new Error('the disk with the Raft log does not respond');
 }
 
 const checks: Readonly<Record<string, Check>> = {
   data_corruption: ({ stateMachine }) =>
-    alarmsOf(stateMachine.state, corrupt).length > 0 ? 'alarm activated: CORRUPT' : undefined,
+    isRaised(stateMachine.state, alarmKind.corrupt) ? 'alarm activated: CORRUPT' : undefined,
   serializable_read: () => undefined,
   linearizable_read: (context) =>
     Promise.all([context.barrier.wait(), logWritten(context)]).then(() => undefined, messageOf),
@@ -53,7 +53,7 @@ export async function health(context: MemberContext, query: URLSearchParams): Pr
   const good = reason === '';
   context.counts.healthChecks[good ? 'good' : 'bad']++;
   const body = JSON.stringify({ health: String(good), reason });
-  return good ? plain(200, body) : plain(503, `${body}\n`, { 'x-content-type-options': 'nosniff' });
+  return good ? plain(200, body) : plain(503, `${body}\n`, nosniff);
 }
 
 /**
@@ -76,13 +76,10 @@ export async function probe(
   const lines = results.map(({ name, trouble }) =>
     trouble === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${trouble}\n`,
   );
-  const nosniff = { 'x-content-type-options': 'nosniff' };
   if (results.some(({ trouble }) => trouble !== undefined)) return plain(503, `${lines.join('')}\n`, nosniff);
   return plain(200, `${query.has('verbose') ? lines.join('') : ''}ok\n`, nosniff);
 }
 
 /** Returns a 405 response unless the method is GET. */
 export const wrongMethod = ({ method }: HttpRequest): HttpAnswer | undefined =>
-  method === 'GET'
-    ? undefined
-    : plain(405, 'Method Not Allowed\n', { allow: 'GET', 'x-content-type-options': 'nosniff' });
+  method === 'GET' ? undefined : plain(405, 'Method Not Allowed\n', { allow: 'GET', ...nosniff });

@@ -1,4 +1,5 @@
 import { withoutBrackets } from '../../../base/net/host-port.ts';
+import { plainText } from '../../../wire/grpc/plain-text.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import type { HttpPolicy } from '../options/member-options.ts';
 
@@ -17,14 +18,12 @@ const originHeaders = (origin: string): Record<string, string> => ({
   'access-control-allow-headers': 'accept, content-type, authorization',
 });
 
-const refusal = (host: string): HttpAnswer => ({
-  status: misdirected,
-  headers: { 'content-type': 'text/plain; charset=utf-8' },
-  body: Buffer.from(
+const refusal = (host: string): HttpAnswer =>
+  plainText(
+    misdirected,
     `the host name ${JSON.stringify(host)} is not allowed (CVE-2018-5702, "DNS rebinding"): ` +
-      `use https, or add it to --host-whitelist\n`,
-  ),
-});
+      'use https, or add it to --host-whitelist',
+  );
 
 /**
  * Protects `handler` like etcd: it refuses unencrypted requests whose Host is not in --host-whitelist, to prevent DNS

@@ -1,4 +1,4 @@
-import { sleep } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { noSink } from '../state-machine/apply-entry.ts';
@@ -33,12 +33,11 @@ export const hashScheme = fingerprint();
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
   const { stateMachine, clock, node } = context;
-  const deadlineMs = clock.monotonicMs() + Math.min(request.waitMs, waitMsMax);
   const behind = (): boolean => {
     const { revision, compactRevision, compactPending } = stateMachine.state.mvcc;
     return revision < request.revision || compactRevision < request.compactRevision || compactPending;
   };
-  while (behind() && !stateMachine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
+  await pollUntil(() => !behind() || stateMachine.stopped, Math.min(request.waitMs, waitMsMax), pollMs, { clock });
   // refuse, because `hash` would first finish the compaction's clean-up synchronously and block all other work
   if (stateMachine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
   const { mvcc } = stateMachine.state;

@@ -1,4 +1,4 @@
-import { sleep } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import type { MemberContext } from './member-context.ts';
 
 const pollMs = 5;
@@ -8,9 +8,7 @@ export async function waitForCleanup(
   { stateMachine, clock }: Pick<MemberContext, 'stateMachine' | 'clock'>,
   timeoutMs = Infinity,
 ): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
   // read the state again each time, because a snapshot may replace it
-  while (stateMachine.state.mvcc.compactPending && !stateMachine.stopped && clock.monotonicMs() < deadlineMs) {
-    await sleep(pollMs, clock);
-  }
+  const isOver = (): boolean => !stateMachine.state.mvcc.compactPending || stateMachine.stopped;
+  await pollUntil(isOver, timeoutMs, pollMs, { clock });
 }

@@ -1,6 +1,7 @@
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 
 const pollMs = 5;
@@ -29,7 +30,5 @@ export async function handOverBeforeStop(node: RaftNode, options: HandOverOption
     log.info({ error: messageOf(error) }, 'stopping without a transfer of leadership');
     return;
   }
-  while (pendingCommands() > 0 && clock.monotonicMs() < deadlineMs) {
-    await new Promise<void>((resolve) => clock.after(pollMs, resolve));
-  }
+  await pollUntil(() => pendingCommands() === 0, deadlineMs - clock.monotonicMs(), pollMs, { clock });
 }

@@ -10,7 +10,7 @@ import type {
   ResignRequest,
 } from '../../../wire/proto/etcd-services-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { keyRange } from '../../mvcc/key-name.ts';
+import { keyRange, sameBytes } from '../../mvcc/key-name.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { streaming, unary } from './service.ts';
@@ -23,8 +23,6 @@ const notLeader = 'election: not leader';
 const noLeader = 'election: no leader';
 const expired = 'election: session is expired';
 const missingLeader = '"leader" field must be provided';
-
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
 type Held = Pick<LeaderKey, 'key' | 'rev' | 'lease'>;
 

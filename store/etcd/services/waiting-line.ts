@@ -2,6 +2,7 @@ import { type CallContext, GrpcError, grpcCode } from '../../../wire/grpc/server
 import type { RangeRequest, ResponseHeader, TxnResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
+import { sortOrder, sortTarget } from '../../mvcc/range.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
 import type { LocalCalls } from './local-calls.ts';
 import type { WatchHub, WatchOptions } from '../watches/watch-hub.ts';
@@ -25,7 +26,6 @@ export interface Place {
 const ownLeaseTtl = 60;
 const compareEqual = 0;
 const compareCreate = 1;
-const sort = { ascend: 1, descend: 2, byCreateRevision: 2 } as const;
 
 /**
  * Returns the range of all keys with this prefix. The prefix ends with a slash, so its last byte can be incremented.
@@ -38,8 +38,8 @@ function underPrefix(prefix: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Arra
 
 export const oldestUnder = (prefix: Uint8Array): Loose<RangeRequest> => ({
   ...underPrefix(prefix),
-  sortOrder: sort.ascend,
-  sortTarget: sort.byCreateRevision,
+  sortOrder: sortOrder.ascend,
+  sortTarget: sortTarget.create,
   limit: 1,
 });
 
@@ -99,14 +99,14 @@ export async function waitForTurn(
 ): Promise<ResponseHeader | undefined> {
   const older = {
     ...underPrefix(prefix),
-    sortOrder: sort.descend,
-    sortTarget: sort.byCreateRevision,
+    sortOrder: sortOrder.descend,
+    sortTarget: sortTarget.create,
     limit: 1,
     keysOnly: true,
     maxCreateRevision: revision - 1,
   };
   for (;;) {
-    throwIfAborted(call.signal);
+    call.signal.throwIfAborted();
     const { header, responses } = await calls.txn(
       { success: [{ requestRange: older }, { requestRange: { key, keysOnly: true } }] },
       call,
@@ -119,10 +119,6 @@ export async function waitForTurn(
     const gone = [before.key, key].map((name) => ({ range: keyRange(name, undefined), noPut: true, startRevision }));
     await nextEvent(hub, gone, call.signal);
   }
-}
-
-function throwIfAborted(signal: AbortSignal): void {
-  if (signal.aborted) throw signal.reason;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { keyName } from '../../mvcc/key-name.ts';
 import type { NewRecord } from '../../mvcc/types.ts';
 import { parseRecord } from '../state-machine/records.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
@@ -10,8 +11,6 @@ interface LastValue {
   readonly version: number;
   readonly lease: bigint;
 }
-
-const printable = (key: Uint8Array): string => JSON.stringify(Buffer.from(key).toString('latin1'));
 
 /**
  * Checks the store's key-value records. There must be no gaps in the revisions after the last compaction, or in a key's
@@ -88,10 +87,10 @@ export class RecordCheck {
   }
 
   #checkKey({ key, createRevision, modRevision, version, lease }: NewRecord): void {
-    const name = Buffer.from(key).toString('latin1');
+    const name = keyName(key);
     const before = this.#last.get(name);
     this.#last.set(name, { createRevision, version, lease });
-    const fault = (what: string): void => this.#fault(`${printable(key)} at revision ${modRevision} ${what}`);
+    const fault = (what: string): void => this.#fault(`${JSON.stringify(name)} at revision ${modRevision} ${what}`);
     const existed = before !== undefined && before.version > 0;
     if (version === 0) {
       if (!existed && modRevision > this.#meta.compactRevision) fault('is deleted, but did not exist');

@@ -1,4 +1,5 @@
 import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
+import { sameBytes } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { expectedChanges, type Expected } from './expected-changes.ts';
 
@@ -29,8 +30,6 @@ const namesOf = (mvcc: MvccStore, revision: number): string =>
     .join('\n');
 const namesExpected = (expected: readonly Expected[]): string =>
   expected.map(({ name, value }) => `${value === undefined ? 1 : 0} ${name}`).join('\n');
-
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
 /** If every change in `revision + 1` deletes a key of this lease, returns those keys. Otherwise returns none. */
 function attachedTo(mvcc: MvccStore, lease: bigint, revision: number): readonly Expected[] {
