@@ -2,7 +2,7 @@ import * as grpc from '@grpc/grpc-js';
 import { commonNameIn } from './common-name.ts';
 import { systemClock } from '../../base/clock.ts';
 import { PortMux } from './port-mux.ts';
-import { GrpcError, grpcCode } from './server.ts';
+import { asGrpcError, cancelledError } from './server.ts';
 import type {
   CallContext,
   GrpcCode,
@@ -22,12 +22,9 @@ const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.
 const statusCode = (code: GrpcCode): grpc.status => grpc.status[grpc.status[code] as keyof typeof grpc.status];
 
 function statusOf(error: unknown): { code: grpc.status; details: string } {
-  if (error instanceof GrpcError) return { code: statusCode(error.code), details: error.message };
-  return { code: grpc.status.UNKNOWN, details: error instanceof Error ? error.message : String(error) };
+  const { code, message } = asGrpcError(error);
+  return { code: statusCode(code), details: message };
 }
-
-const commonNameOf = (call: AnyCall): string | undefined =>
-  commonNameIn(call.getAuthContext().sslPeerCertificate?.subject);
 
 /** A CallContext that computes rarely used fields on demand. */
 class GrpcJsContext implements CallContext {
@@ -39,16 +36,15 @@ class GrpcJsContext implements CallContext {
   }
 
   metadata(name: string): string | undefined {
-    const value = this.call.metadata.get(name)[0];
-    return value === undefined ? undefined : value.toString();
+    return this.call.metadata.get(name)[0]?.toString();
   }
 
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       const abort = new AbortController();
       this.#abort = abort;
-      if (this.call.cancelled) abort.abort(new GrpcError(grpcCode.cancelled, 'context canceled'));
-      else this.call.on('cancelled', () => abort.abort(new GrpcError(grpcCode.cancelled, 'context canceled')));
+      if (this.call.cancelled) abort.abort(cancelledError());
+      else this.call.on('cancelled', () => abort.abort(cancelledError()));
     }
     return this.#abort.signal;
   }
@@ -58,7 +54,7 @@ class GrpcJsContext implements CallContext {
   }
 
   get peerCommonName(): string | undefined {
-    return commonNameOf(this.call);
+    return commonNameIn(this.call.getAuthContext().sslPeerCertificate?.subject);
   }
 }
 
@@ -140,8 +136,6 @@ function streamHandler(method: StreamMethod<unknown, unknown>) {
   };
 }
 
-const grpcJsType = { 'server-stream': 'serverStream', 'client-stream': 'clientStream', 'bidi-stream': 'bidi' } as const;
-
 function register(server: grpc.Server, method: Method): void {
   const serialize = (message: unknown): Buffer => toBuffer(method.response.encode(message));
   const deserialize = (bytes: Buffer): unknown => method.request.decode(bytes) as unknown;
@@ -152,7 +146,7 @@ function register(server: grpc.Server, method: Method): void {
     registration.register(method.path, unaryHandler(method), serialize, deserialize, 'unary');
   } else {
     // a client-streaming method has one response, but our handlers write it as on a bidirectional stream
-    const type = method.kind === 'client-stream' ? 'bidi' : grpcJsType[method.kind];
+    const type = method.kind === 'server-stream' ? 'serverStream' : 'bidi';
     registration.register(method.path, streamHandler(method), serialize, deserialize, type);
   }
 }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
-import { GrpcError, grpcCode, type HttpHandler, type HttpRequest } from './server.ts';
+import { type HttpHandler, type HttpRequest, cancelledError } from './server.ts';
 import { commonNameOf } from './common-name.ts';
 import { answerOf } from './http-answer.ts';
 
@@ -53,13 +53,13 @@ function requestOf(request: IncomingMessage, signal: AbortSignal): HttpRequest {
     signal,
     peer: `${socket.remoteAddress ?? 'unix'}:${socket.remotePort ?? 0}`,
     encrypted: socket instanceof TLSSocket,
-    peerCommonName: socket instanceof TLSSocket ? commonNameOf(socket) : undefined,
+    peerCommonName: commonNameOf(socket),
   };
 }
 
 async function serve(handler: HttpHandler, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const gone = new AbortController();
-  response.on('close', () => gone.abort(new GrpcError(grpcCode.cancelled, 'context canceled')));
+  response.on('close', () => gone.abort(cancelledError()));
   request.on('error', () => {}); // 'close' follows
   const { status, headers, body } = await answerOf(handler, requestOf(request, gone.signal));
   if (body instanceof Uint8Array) {

@@ -2,7 +2,7 @@ import { InFlight } from '../../base/in-flight.ts';
 import { systemClock } from '../../base/clock.ts';
 import { waitForExclusiveTurn } from '../../base/time/slices.ts';
 import { MessageQueue } from './frames/message-queue.ts';
-import { GrpcError, grpcCode } from './server.ts';
+import { GrpcError, grpcCode, asGrpcError } from './server.ts';
 import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';
 
 /** Backpressure: a streaming handler that has sent this much in one turn of the event loop waits for the next turn. */
@@ -29,11 +29,6 @@ export interface CallerStream {
   end(): void;
   cancel(): void;
 }
-
-const errorOf = (error: unknown): GrpcError =>
-  error instanceof GrpcError
-    ? error
-    : new GrpcError(grpcCode.unknown, error instanceof Error ? error.message : String(error));
 
 const cut = (): GrpcError => new GrpcError(grpcCode.unavailable, 'the call was aborted');
 const refused = (): GrpcError =>
@@ -104,7 +99,7 @@ class Stream extends Context implements ServerStream<unknown, unknown>, CallerSt
     try {
       this.requests.push(this.#method.request.decode(request), request.length);
     } catch (error) {
-      this.finish(errorOf(error));
+      this.finish(asGrpcError(error));
     }
   }
 
@@ -206,7 +201,7 @@ class InProcessCalls {
         method.response.encode(await method.handle(method.request.decode(request), context)))();
       handled.then(
         (answer) => settle(() => resolve(answer)),
-        (error: unknown) => settle(() => reject(errorOf(error))),
+        (error: unknown) => settle(() => reject(asGrpcError(error))),
       );
     });
   }
@@ -222,7 +217,7 @@ class InProcessCalls {
     else
       method.handle(stream).then(
         () => stream.finish(undefined),
-        (error: unknown) => stream.finish(errorOf(error)),
+        (error: unknown) => stream.finish(asGrpcError(error)),
       );
     return stream;
   }

@@ -3,6 +3,7 @@
  * server chooses an implementation, such as grpc-js-server.ts.
  */
 
+import { messageOf } from '../../base/message-of.ts';
 import type { TlsSettings } from './tls.ts';
 
 /** gRPC status codes. https://grpc.github.io/grpc/core/md_doc_statuscodes.html */
@@ -36,6 +37,13 @@ export class GrpcError extends Error {
     this.code = code;
   }
 }
+
+/** The status that a client gets for a handler's error. */
+export const asGrpcError = (error: unknown): GrpcError =>
+  error instanceof GrpcError ? error : new GrpcError(grpcCode.unknown, messageOf(error));
+export const cancelledError = (): GrpcError => new GrpcError(grpcCode.cancelled, 'context canceled');
+export const tooLarge = (length: number | string, max: number): GrpcError =>
+  new GrpcError(grpcCode.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
 
 export interface CallContext {
   /** returns the first value of a request metadata entry; `name` must be in lower case */

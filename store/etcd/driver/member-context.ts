@@ -12,7 +12,6 @@ import type { Membership } from './membership.ts';
 import type { AskPeer } from './ask-peer.ts';
 import type { Proposer } from './proposer.ts';
 import type { ReadBarrier } from './read-barrier.ts';
-import type { ServingStatuses } from './serving-status.ts';
 import type { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 
@@ -42,7 +41,8 @@ export interface MemberContext {
   readonly membership: Membership;
   readonly arrival: JoinTracker;
   readonly auth: Authorizer;
-  readonly serving: ServingStatuses;
+  /** aborts when the member begins to stop, so that its clients can switch to other members */
+  readonly leaving: AbortSignal;
   readonly counts: MemberCounts;
   readonly askPeer: AskPeer;
   readonly limits: MemberLimits;

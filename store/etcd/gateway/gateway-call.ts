@@ -1,7 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { timeoutMsOf } from '../../../wire/grpc/frames/call-head.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
-import type { CallContext, HttpRequest, ServerStream } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type CallContext, type HttpRequest } from '../../../wire/grpc/server.ts';
 
 const permanentPrefix = 'grpcgateway-';
 
@@ -48,48 +47,8 @@ export class GatewayCall implements CallContext {
     return request.header(`grpc-metadata-${name}`);
   }
 
-  /** Returns a promise that rejects when the client disconnects or the call's deadline passes. */
-  untilOver(): { promise: Promise<never>; stop: () => void } {
-    let stop = (): void => {};
-    const promise = new Promise<never>((_, reject) => {
-      const over = (): void => reject(this.signal.reason as Error);
-      stop = () => {
-        this.signal.removeEventListener('abort', over);
-        this.#stopClock();
-      };
-      this.signal.addEventListener('abort', over, { once: true });
-      if (this.signal.aborted) over();
-    });
-    promise.catch(() => {}); // avoids an unhandled rejection; callers that await it still get the error
-    return { promise, stop };
-  }
-}
-
-export class GatewayStream extends GatewayCall implements ServerStream<unknown, unknown> {
-  readonly requests: AsyncIterable<unknown>;
-  readonly #send: (message: unknown) => boolean;
-  readonly #drained: () => Promise<void>;
-
-  constructor(
-    request: HttpRequest,
-    clock: Clock,
-    ends: {
-      requests: AsyncIterable<unknown>;
-      send: (message: unknown) => boolean;
-      drained: () => Promise<void>;
-    },
-  ) {
-    super(request, clock);
-    this.requests = ends.requests;
-    this.#send = ends.send;
-    this.#drained = ends.drained;
-  }
-
-  send(message: unknown): boolean {
-    return this.#send(message);
-  }
-
-  drained(): Promise<void> {
-    return this.#drained();
+  /** Call it when the call has ended, to stop the timer of its deadline. */
+  end(): void {
+    this.#stopClock();
   }
 }

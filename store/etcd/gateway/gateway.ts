@@ -1,8 +1,9 @@
+import { unlessAborted } from '../../../base/abort.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { JsonSplitter } from '../../../base/text/json-splitter.ts';
 import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import { plainText } from '../../../wire/grpc/plain-text.ts';
-import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, tooLarge } from '../../../wire/grpc/server.ts';
 import type {
   HttpAnswer,
   HttpHandler,
@@ -15,9 +16,8 @@ import { messageFromJson } from '../../../wire/proto/from-json.ts';
 import { jsonPieces } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../state-machine/command.ts';
 import { etcdError } from '../state-machine/errors.ts';
-import { servingStatus } from '../driver/serving-status.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
-import { GatewayCall, GatewayStream } from './gateway-call.ts';
+import { GatewayCall } from './gateway-call.ts';
 import { responseBody } from './response-body.ts';
 import { gatewayRoutes } from './routes.ts';
 import type { MemberContext } from '../driver/member-context.ts';
@@ -26,7 +26,7 @@ export interface GatewayOptions {
   readonly methods: readonly Method[];
   /** the size limit of a request, measured in its protobuf encoding */
   readonly maxRequestBytes: number;
-  readonly context: Pick<MemberContext, 'auth' | 'clock' | 'serving'>;
+  readonly context: Pick<MemberContext, 'auth' | 'clock' | 'leaving'>;
 }
 
 /** the size limit is multiplied by this for JSON, which adds base64, field names and white space */
@@ -66,11 +66,19 @@ class Route {
   /**
    * Decodes the body's first JSON value, or an empty request if there is none. Like grpc-gateway, it ignores the rest.
    */
-  async first(request: HttpRequest): Promise<unknown> {
+  async first({ parts, signal }: HttpRequest): Promise<unknown> {
+    const splitter = new JsonSplitter(this.#bytesMax);
     let found: string | undefined;
-    const rest = await this.#each(request, (text) => (found ??= text));
-    if (request.signal.aborted) throw request.signal.reason;
-    return this.decode(found ?? rest);
+    let bytes = 0;
+    // read the whole body, up to a limit, because some clients send everything before they read the response
+    for await (const part of parts) {
+      bytes += part.length;
+      if (bytes > this.#bytesMax) throw tooLarge(bytes, this.#bytesMax);
+      if (found === undefined) [found] = splitter.push(part);
+    }
+    found ??= splitter.end();
+    signal.throwIfAborted();
+    return this.decode(found);
   }
 
   async *all({ parts }: HttpRequest): AsyncIterable<unknown> {
@@ -83,31 +91,7 @@ class Route {
   get #bytesMax(): number {
     return this.#options.maxRequestBytes * jsonOverhead;
   }
-
-  /**
-   * Passes the body's first JSON value to `take`, and ignores the text after it. It still reads the whole body, up to a
-   * limit, because some clients send everything before they read the response. If the body ends before a value is
-   * complete, it returns the text so far and does not call `take`.
-   */
-  async #each({ parts }: HttpRequest, take: (text: string) => void): Promise<string | undefined> {
-    const splitter = new JsonSplitter(this.#bytesMax);
-    let bytes = 0;
-    let done = false;
-    for await (const part of parts) {
-      bytes += part.length;
-      if (bytes > this.#bytesMax) throw tooLarge(bytes, this.#bytesMax);
-      if (done) continue;
-      const [value] = splitter.push(part);
-      if (value === undefined) continue;
-      take(value);
-      done = true;
-    }
-    return done ? undefined : splitter.end();
-  }
 }
-
-const tooLarge = (bytes: number, max: number): GrpcError =>
-  new GrpcError(grpcCode.resourceExhausted, `grpc: received message larger than max (${bytes} vs. ${max})`);
 
 async function unaryAnswer(
   route: Route,
@@ -116,13 +100,12 @@ async function unaryAnswer(
   clock: Clock,
 ): Promise<HttpAnswer> {
   const call = new GatewayCall(request, clock);
-  const over = call.untilOver();
   try {
     const message = await route.first(request);
-    const answer = await Promise.race([method.handle(message, call), over.promise]);
+    const answer = await unlessAborted(Promise.resolve(method.handle(message, call)), call.signal);
     return { status: 200, headers, body: responseBody(route.encode(answer), clock) };
   } finally {
-    over.stop();
+    call.end();
   }
 }
 
@@ -152,7 +135,7 @@ async function streamAnswer(
   route: Route,
   method: StreamMethod<unknown, unknown>,
   request: HttpRequest,
-  { clock, serving }: GatewayOptions['context'],
+  { clock, leaving }: GatewayOptions['context'],
 ): Promise<HttpAnswer> {
   const lines = new MessageQueue<Uint8Array>();
   const write = (line: string): void => {
@@ -168,9 +151,9 @@ async function streamAnswer(
     method.kind === 'server-stream'
       ? single(await route.first(request))
       : watched(route.all(request), () => (asked = false));
-  const stream = new GatewayStream(request, clock, {
+  const stream = Object.assign(new GatewayCall(request, clock), {
     requests,
-    send: (message) => {
+    send: (message: unknown) => {
       const line = `{"result":${[...route.encode(message)].join('')}}`;
       begun = true;
       write(line);
@@ -179,8 +162,8 @@ async function streamAnswer(
     },
     drained: () => lines.drained(),
   });
-  const over = stream.untilOver();
-  const unsubscribe = serving.onChange(() => stream.cancel(etcdError('stopped')));
+  const onLeaving = (): void => stream.cancel(etcdError('stopped'));
+  leaving.addEventListener('abort', onLeaving);
   let failure: unknown;
   const finish = (error: unknown): void => {
     if (begun) write(JSON.stringify({ error: gatewayStatus(error) }));
@@ -188,13 +171,13 @@ async function streamAnswer(
   };
   const served = async (): Promise<void> => {
     try {
-      if (serving.get('') !== servingStatus.serving) throw etcdError('stopped');
-      await Promise.race([method.handle(stream), over.promise]);
+      if (leaving.aborted) throw etcdError('stopped');
+      await unlessAborted(method.handle(stream), stream.signal);
     } catch (error) {
       finish(error);
     }
-    unsubscribe();
-    over.stop();
+    leaving.removeEventListener('abort', onLeaving);
+    stream.end();
     lines.end();
     onBegun();
   };

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { randomId64 } from '../../../base/random.ts';
@@ -19,7 +20,6 @@ import { type ClientPort, openClientPort } from '../client-port/client-port.ts';
 import { type MemberDescription, describe } from '../services/describe.ts';
 import { checkAtStart } from '../corruption/start-check.ts';
 import type { EtcdMember } from './etcd-member.ts';
-import { Failure } from './failure.ts';
 import { handOverBeforeStop } from './hand-over.ts';
 import { startHousekeeping } from './housekeeping.ts';
 import { idToBigint } from '../options/member-ids.ts';
@@ -36,7 +36,6 @@ import { Proposer } from '../driver/proposer.ts';
 import { JoinTracker } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { ServingStatuses } from '../driver/serving-status.ts';
 import type { StateMachineListener } from '../state-machine/state-machine-listener.ts';
 import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
 import { failOnClusterIdMismatch } from '../peers/strangers.ts';
@@ -70,7 +69,6 @@ class Member implements EtcdMember {
   readonly #platform: MemberPlatform;
   readonly #clock: Clock;
   readonly #backend: Backend;
-  readonly #failure = new Failure();
   readonly #proposer: Proposer;
   readonly #requestTimeoutMs: number;
   readonly #restoredFor: string | undefined;
@@ -78,7 +76,7 @@ class Member implements EtcdMember {
   readonly #ending = new AbortController();
   readonly #membership: Membership;
   readonly #arrival: JoinTracker;
-  readonly #serving = new ServingStatuses();
+  readonly #leaving = new AbortController();
   #stateMachine!: StoreStateMachine;
   #hub!: WatchHub;
   #lessor!: Lessor;
@@ -87,6 +85,8 @@ class Member implements EtcdMember {
   #context: MemberContext | undefined;
   #port: ClientPort | undefined;
   #diskBytes = 0;
+  /** resolves `failed` */
+  #fail: (error: Error) => void = () => {};
   #stopping: Promise<void> | undefined;
 
   constructor(options: EtcdMemberOptions, platform: MemberPlatform, identity: MemberIdentity, backend: Backend) {
@@ -97,7 +97,8 @@ class Member implements EtcdMember {
     this.id = identity.memberId;
     this.clusterId = identity.clusterId;
     this.#restoredFor = identity.restoredFor;
-    this.failed = this.#failure.promise;
+    this.failed = new Promise((resolve) => (this.#fail = resolve));
+    setMaxListeners(0, this.#leaving.signal); // each stream of the gateway and of the health service listens
     const limits = limitsOf(options);
     this.#requestTimeoutMs = requestTimeoutBaseMs + 2 * limits.electionMs;
     this.#proposer = new Proposer({
@@ -142,7 +143,7 @@ class Member implements EtcdMember {
       .openRaft(this.#raftOptions(bootstrap))
       .catch((error: unknown) => explainForeignLog(error, this.#stateMachine.state, dataDir));
     this.#node = node;
-    void node.failed.then((error) => this.#failure.tell(error));
+    void node.failed.then(this.#fail);
     this.#proposer.start(node);
     this.#membership.start(node);
     this.#watchLeader(node);
@@ -152,7 +153,7 @@ class Member implements EtcdMember {
     await this.#serve();
     this.#stops.push(startHousekeeping(this.#context, this.#options));
     const callPeer = this.#platform.callPeer?.(peerTls);
-    this.#stops.push(failOnClusterIdMismatch(this.#context, { dataDir, callPeer, fail: (e) => this.#failure.tell(e) }));
+    this.#stops.push(failOnClusterIdMismatch(this.#context, { dataDir, callPeer, fail: this.#fail }));
     this.#announce(this.#context);
   }
 
@@ -189,7 +190,7 @@ class Member implements EtcdMember {
   }
 
   async #stop(): Promise<void> {
-    this.#serving.stopServing();
+    this.#leaving.abort();
     if (this.#node !== undefined) {
       await handOverBeforeStop(this.#node, {
         clock: this.#clock,
@@ -245,7 +246,7 @@ class Member implements EtcdMember {
       durable: (index) => this.#node?.stateDurable(index),
       failed: (error) => {
         const text = `the store in ${this.#options.dataDir} cannot be written: ${error.message}`;
-        this.#failure.tell(new Error(text, { cause: error }));
+        this.#fail(new Error(text, { cause: error }));
       },
     };
   }
@@ -276,7 +277,7 @@ class Member implements EtcdMember {
       state: () => this.#stateMachine.state,
       known: members,
       keepRemoved: () => keepRemoved(this.#backend),
-      onRemoved: (error) => this.#failure.tell(error),
+      onRemoved: (error) => this.#fail(error),
       clock: this.#clock,
       log,
     });
@@ -334,7 +335,7 @@ class Member implements EtcdMember {
       membership: this.#membership,
       arrival: this.#arrival,
       auth: this.#auth,
-      serving: this.#serving,
+      leaving: this.#leaving.signal,
       counts: new MemberCounts(this.#clock, this.#options.log, this.#options.slowRequestMs),
       askPeer: askPeerThrough(
         this.#platform.callPeer?.(this.#options.peerTls),

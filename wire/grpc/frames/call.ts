@@ -1,7 +1,16 @@
+import { messageOf } from '../../../base/message-of.ts';
 import type { HeaderFields } from '../../http2/hpack.ts';
 import { fieldOf } from '../../http2/request-head.ts';
 import { SendingStream } from '../../http2/sending-stream.ts';
-import { GrpcError, grpcCode, type GrpcCode, type Method, type ServerStream } from '../server.ts';
+import {
+  GrpcError,
+  grpcCode,
+  type GrpcCode,
+  type Method,
+  type ServerStream,
+  asGrpcError,
+  cancelledError,
+} from '../server.ts';
 import { MessageAssembler, PartsAssembler, type RequestAssembler } from './message-assembler.ts';
 import { MessageQueue } from './message-queue.ts';
 import type { CallHead } from './call-head.ts';
@@ -166,8 +175,8 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   }
 
   fail(error: unknown): void {
-    if (error instanceof GrpcError) this.#outlet.finish(this, error.code, error.message);
-    else this.#outlet.finish(this, grpcCode.unknown, error instanceof Error ? error.message : String(error));
+    const { code, message } = asGrpcError(error);
+    this.#outlet.finish(this, code, message);
   }
 
   #decodedRequest(): unknown {
@@ -195,7 +204,6 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 }
 
 const emptyMessage = Buffer.alloc(0);
-const cancelledError = (): GrpcError => new GrpcError(grpcCode.cancelled, 'context canceled');
 
 const encoded = ({ response }: Method, message: unknown): readonly Uint8Array[] =>
   response.encodeParts?.(message) ?? [response.encode(message)];
@@ -204,7 +212,6 @@ export function decoded(method: Method, bytes: Buffer): unknown {
   try {
     return method.request.decode(bytes);
   } catch (error) {
-    const text = error instanceof Error ? error.message : String(error);
-    throw new GrpcError(grpcCode.internal, `grpc: failed to unmarshal the received message: ${text}`);
+    throw new GrpcError(grpcCode.internal, `grpc: failed to unmarshal the received message: ${messageOf(error)}`);
   }
 }

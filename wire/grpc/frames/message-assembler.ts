@@ -1,7 +1,7 @@
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { uint32At } from '../../http2/frame.ts';
-import { GrpcError, grpcCode } from '../server.ts';
+import { GrpcError, grpcCode, tooLarge } from '../server.ts';
 
 /** The bytes before each message: a flag for compression, and the length. */
 export const prefixBytes = 5;
@@ -106,6 +106,3 @@ export class MessageAssembler implements RequestAssembler {
     }
   }
 }
-
-const tooLarge = (length: number | string, max: number): GrpcError =>
-  new GrpcError(grpcCode.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
