@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/message-of.ts';
 import { decodeConfChange } from '../core/conf-change-codec.ts';
 import type { ConfState, Entry, LogIndex, RawNodeApi, SnapshotMeta } from '../core/types.ts';
 import type { StateMachine } from './types.ts';
@@ -168,8 +169,7 @@ export class Applier {
 
   #fail(error: unknown): void {
     this.#stopped = true;
-    const text = error instanceof Error ? error.message : String(error);
-    const message = `the state machine failed after entry ${this.#applied}: ${text}`;
+    const message = `the state machine failed after entry ${this.#applied}: ${messageOf(error)}`;
     this.#host.onFailed(new StateMachineError(message, { cause: error }));
   }
 }

@@ -37,7 +37,6 @@ export function nodeStatus(
     fsyncLastMs: lastMs,
     fsyncMaxMs: maxMs,
     fsyncDurations: wal.syncDurations,
-    proposalsPending: raft.lastIndex - applied,
     walBytes: wal.bytes,
     snapshotIndex: wal.mark.index,
   };

@@ -121,7 +121,6 @@ export interface NodeStatus extends RaftStatus {
   readonly fsyncMaxMs: number;
   /** durations of all fdatasyncs since the start */
   readonly fsyncDurations: DurationHistogram;
-  readonly proposalsPending: number;
   readonly walBytes: number;
   readonly snapshotIndex: LogIndex;
 }

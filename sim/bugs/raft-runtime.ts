@@ -63,8 +63,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/log/log-window.ts',
-        find: 'this.#storage.setHardState(hardState);',
-        replace: "this.#storage.setHardState({ ...hardState, vote: '' });",
+        find: 'this.setHardState(hardState);',
+        replace: "this.setHardState({ ...hardState, vote: '' });",
       },
     ],
   },

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { messageOf } from '../../base/message-of.ts';
 import { FloodGuard, type FloodKind } from './flood-guard.ts';
 import {
   ConnectionError,
@@ -168,7 +169,7 @@ export class Connection<Stream extends ServedStream, Head> {
 
   #fail(error: unknown): void {
     const known = error instanceof ConnectionError;
-    const text = error instanceof Error ? error.message : String(error);
+    const text = messageOf(error);
     this.#writer.goAway(this.#lastStreamId, known ? error.code : errorCode.internalError, text);
     this.#writer.flush();
     this.lost(text);

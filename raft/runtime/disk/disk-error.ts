@@ -1,3 +1,5 @@
+import { messageOf } from '../../../base/message-of.ts';
+
 /** The error of a file operation. Its message says what to do next. */
 export class DiskError extends Error {
   override name = 'DiskError';
@@ -8,7 +10,7 @@ export class DiskError extends Error {
 
   constructor(operation: string, file: string, cause: unknown) {
     const code = (cause as NodeJS.ErrnoException | undefined)?.code ?? '';
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = messageOf(cause);
     super(
       `${operation} of ${file} failed: ${meaning[code] ?? text} (${code || 'no errno'}). ${advice[code] ?? generalAdvice}`,
       {
@@ -18,6 +20,15 @@ export class DiskError extends Error {
     this.file = file;
     this.operation = operation;
     this.code = code;
+  }
+}
+
+/** Runs a file operation, and turns its error into a DiskError. */
+export async function inDiskWords<T>(operation: string, file: string, action: () => Promise<T>): Promise<T> {
+  try {
+    return await action();
+  } catch (error) {
+    throw new DiskError(operation, file, error);
   }
 }
 
@@ -55,6 +66,7 @@ export class CorruptFileError extends Error {
   override name = 'CorruptFileError';
   readonly file: string;
   readonly offset: number;
+  readonly what: string;
 
   constructor(file: string, offset: number, what: string) {
     super(
@@ -63,6 +75,7 @@ export class CorruptFileError extends Error {
     );
     this.file = file;
     this.offset = offset;
+    this.what = what;
   }
 }
 

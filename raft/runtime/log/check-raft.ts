@@ -40,12 +40,7 @@ export type CheckImage = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 /** Turns an error into a fault. Rethrows errors such as EACCES, which do not mean that the data is damaged. */
 function faultOf(path: string, error: unknown): RaftFault {
   if (isAccessError(error)) throw error;
-  if (error instanceof CorruptFileError) {
-    const what = error.message
-      .replace(/^.* is corrupt at byte \d+: /, '')
-      .replace(/\. The member does not start.*$/s, '');
-    return { file: error.file, offset: error.offset, what };
-  }
+  if (error instanceof CorruptFileError) return { file: error.file, offset: error.offset, what: error.what };
   return { file: path, offset: undefined, what: messageOf(error) };
 }
 

@@ -1,21 +1,20 @@
 import { totalBytes } from '../../core/entry.ts';
 import { MemoryStorage } from '../../core/memory-storage.ts';
-import type { ConfState, Entry, HardState, LogIndex, LogStorage, SnapshotMeta, Term } from '../../core/types.ts';
+import type { Entry, HardState, LogIndex, SnapshotMeta } from '../../core/types.ts';
 import type { SnapshotMark } from '../wal/payload.ts';
 
 /**
  * An in-memory copy of the write-ahead log, from which the Raft core reads the durable entries. The state
  * machine can make a snapshot at any time, so followers are offered a snapshot at the last applied entry.
  */
-export class LogWindow implements LogStorage {
-  readonly #storage = new MemoryStorage();
+export class LogWindow extends MemoryStorage {
   readonly #offered: () => SnapshotMeta | undefined;
   #bytes = 0;
 
   constructor(mark: SnapshotMark, hardState: HardState, entries: readonly Entry[], offered: LogWindow['snapshot']) {
-    this.#storage.applySnapshot({ ...mark.logStart, confState: mark.confState });
-    this.#storage.setConfState(mark.confState);
-    this.#storage.setHardState(hardState);
+    super(mark.confState);
+    super.applySnapshot({ ...mark.logStart, confState: mark.confState });
+    this.setHardState(hardState);
     this.#offered = offered;
     this.append(entries);
   }
@@ -25,49 +24,29 @@ export class LogWindow implements LogStorage {
     return this.#bytes;
   }
 
-  initialState(): { hardState: HardState; confState: ConfState } {
-    return this.#storage.initialState();
-  }
-
-  firstIndex(): LogIndex {
-    return this.#storage.firstIndex();
-  }
-
-  lastIndex(): LogIndex {
-    return this.#storage.lastIndex();
-  }
-
-  term(index: LogIndex): Term {
-    return this.#storage.term(index);
-  }
-
-  entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] {
-    return this.#storage.entries(low, high, maxBytes);
-  }
-
-  snapshot(): SnapshotMeta | undefined {
+  override snapshot(): SnapshotMeta | undefined {
     return this.#offered();
   }
 
-  append(entries: readonly Entry[]): void {
+  override append(entries: readonly Entry[]): void {
     const first = entries[0]?.index;
     if (first === undefined) return;
     const end = this.lastIndex() + 1;
     if (first < end) this.#bytes -= this.#bytesOf(Math.max(first, this.firstIndex()), end);
-    this.#storage.append(entries);
+    super.append(entries);
     this.#bytes += totalBytes(entries);
   }
 
   /** Drops entries up to and including `index`. */
-  compact(index: LogIndex): void {
+  override compact(index: LogIndex): void {
     if (index < this.firstIndex()) return;
     this.#bytes -= this.#bytesOf(this.firstIndex(), index + 1);
-    this.#storage.compact(index);
+    super.compact(index);
   }
 
   /** Resets the log so that it begins after the snapshot. */
-  reset(snapshot: SnapshotMeta): void {
-    this.#storage.applySnapshot(snapshot);
+  override applySnapshot(snapshot: SnapshotMeta): void {
+    super.applySnapshot(snapshot);
     this.#bytes = this.#bytesOf(this.firstIndex(), this.lastIndex() + 1);
   }
 
@@ -82,6 +61,6 @@ export class LogWindow implements LogStorage {
   }
 
   #bytesOf(low: LogIndex, high: LogIndex): number {
-    return low < high ? totalBytes(this.#storage.entries(low, high, Infinity)) : 0;
+    return low < high ? totalBytes(this.entries(low, high, Infinity)) : 0;
   }
 }

@@ -9,10 +9,11 @@ import { emptyConfState } from '../../core/memory-storage.ts';
 import type { ConfState, Entry, HardState, LogIndex, Term } from '../../core/types.ts';
 import { systemDisk, type Disk } from '../disk/disk.ts';
 import { openWal } from '../wal/open-wal.ts';
-import type { SnapshotMark, WalMetadata } from '../wal/payload.ts';
+import type { WalMetadata } from '../wal/payload.ts';
 import { listSegments } from '../wal/segment-files.ts';
 import type { WalWrite } from '../wal/wal.ts';
 import { type LogExtent, checkAgainstState } from './check-against-state.ts';
+import { bootAt } from './recover.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 
 /** The log of a stopped member. */
@@ -66,15 +67,7 @@ export function confStateAt(
 }
 
 function options(dataDir: string, metadata: WalMetadata, log: Log, disk: Disk): Parameters<typeof openWal>[0] {
-  const mark: SnapshotMark = {
-    kind: 'boot',
-    index: 0,
-    term: 0,
-    confState: emptyConfState,
-    logStart: { index: 0, term: 0 },
-  };
-  const initial = { mark, hardState: { term: 0, vote: '', commit: 0 } };
-  return { dir: logDir(dataDir), metadata, initial, fsync: true, disk, log };
+  return { dir: logDir(dataDir), metadata, initial: bootAt(0, emptyConfState), fsync: true, disk, log };
 }
 
 export class MissingLogError extends Error {

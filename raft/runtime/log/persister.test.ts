@@ -16,7 +16,7 @@ void t.test('stop waits until the files that a restored snapshot outdates are re
   const persister = new Persister({
     parts: {
       recovered: { wal, snapshots: { prune: step('snapshot removed') } },
-      window: { reset: nothing },
+      window: { applySnapshot: nothing },
       raw: { snapshotRestored: nothing },
       log: silentLog,
     },

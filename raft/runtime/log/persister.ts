@@ -57,7 +57,7 @@ export class Persister {
     const { parts, send } = this.#host;
     const { window, raw } = parts;
     if (snapshot !== undefined) {
-      window.reset(snapshot);
+      window.applySnapshot(snapshot);
       this.#resetTo = snapshot.index;
       this.#restores = this.#restores.then(() => this.#restore(snapshot));
     }

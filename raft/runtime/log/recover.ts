@@ -31,7 +31,8 @@ function initialLog(options: RaftNodeOptions): { mark: SnapshotMark; hardState: 
   return bootAt(1, { ...emptyConfState, voters: options.initialMembers.map(({ id }) => id).sort() });
 }
 
-function bootAt(at: 0 | 1, confState: ConfState): { mark: SnapshotMark; hardState: HardState } {
+/** The state of a log whose entries begin after index `at`. */
+export function bootAt(at: 0 | 1, confState: ConfState): { mark: SnapshotMark; hardState: HardState } {
   const mark: SnapshotMark = { kind: 'boot', index: at, term: at, confState, logStart: { index: at, term: at } };
   return { mark, hardState: { term: at, vote: '', commit: at } };
 }
@@ -56,7 +57,7 @@ export async function recover(
     fsync,
     diskFault: faults.diskFault,
     faultPoint: faults.faultPoint,
-    ...(faults.segmentBytes !== undefined && { segmentBytes: faults.segmentBytes }),
+    segmentBytes: faults.segmentBytes,
     log,
     ...platform,
   });

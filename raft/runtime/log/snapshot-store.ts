@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
 import type { LogIndex, SnapshotMeta } from '../../core/types.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
-import { CorruptFileError, DiskError } from '../disk/disk-error.ts';
+import { CorruptFileError, inDiskWords } from '../disk/disk-error.ts';
 import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
-import { syncDir } from '../wal/segment-files.ts';
+import { syncDir, hex16 } from '../wal/segment-files.ts';
 
 /**
  * The format of a snapshot file. Numbers are little-endian:
@@ -22,8 +22,6 @@ const chunkHeaderBytes = 8;
 const storedChunkBytesMax = 64 * 1024 * 1024;
 const metaBytesMax = 1024 * 1024;
 
-const hex16 = (value: number): string => value.toString(16).padStart(16, '0');
-
 export class SnapshotStore {
   readonly #disk: Disk;
   readonly #dir: string;
@@ -40,12 +38,10 @@ export class SnapshotStore {
   }
 
   static async open(dir: string, fsync: boolean, log: Log, disk: Disk = systemDisk): Promise<SnapshotStore> {
-    try {
+    await inDiskWords('opening', dir, async () => {
       await disk.mkdir(dir);
       for (const name of await disk.readdir(dir)) if (name.endsWith('.tmp')) await disk.unlink(join(dir, name));
-    } catch (error) {
-      throw new DiskError('opening', dir, error);
-    }
+    });
     const store = new SnapshotStore(disk, dir, fsync, log);
     for (const index of await store.indexes()) store.#stored.add(index);
     return store;
@@ -91,9 +87,9 @@ export class SnapshotStore {
   /** Reads the whole file to verify it, then returns its content. Throws CorruptFileError or DiskError. */
   async load(index: LogIndex): Promise<{ meta: SnapshotMeta; chunks: AsyncIterable<Uint8Array> }> {
     const file = this.file(index);
-    const { meta, chunks } = await readImage(this.#disk, file);
-    for await (const chunk of chunks) void chunk;
-    return { meta, chunks: (await readImage(this.#disk, file)).chunks };
+    const image = await readImage(this.#disk, file);
+    for await (const chunk of image.chunks) void chunk;
+    return image;
   }
 
   /** Deletes the snapshots at or below `durable`, the log index up to which the state machine's data is on disk. */
@@ -105,14 +101,6 @@ export class SnapshotStore {
         this.#log.warn({ file: this.file(index), error }, 'could not remove an old snapshot file');
       });
     }
-  }
-}
-
-async function inDiskWords<T>(operation: string, file: string, action: () => Promise<T>): Promise<T> {
-  try {
-    return await action();
-  } catch (error) {
-    throw new DiskError(operation, file, error);
   }
 }
 
@@ -162,14 +150,13 @@ async function readAt(handle: DiskFile, file: string, offset: number, length: nu
 
 async function readImage(disk: Disk, file: string): Promise<{ meta: SnapshotMeta; chunks: AsyncIterable<Uint8Array> }> {
   const handle = await inDiskWords('opening', file, () => disk.open(file, 'r'));
-  let meta: SnapshotMeta;
-  let start: number;
   try {
-    ({ meta, start } = await readMeta(handle, file));
+    const { meta, start } = await readMeta(handle, file);
+    // each iteration reads the file anew
+    return { meta, chunks: { [Symbol.asyncIterator]: () => readChunks(disk, file, start) } };
   } finally {
     await handle.close();
   }
-  return { meta, chunks: { [Symbol.asyncIterator]: () => readChunks(disk, file, start) } };
 }
 
 async function readMeta(handle: DiskFile, file: string): Promise<{ meta: SnapshotMeta; start: number }> {

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/message-of.ts';
 import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
 import { grpcCode, type GrpcCode } from '../../../wire/grpc/server.ts';
 import type { Log } from '../../../base/log.ts';
@@ -116,7 +117,7 @@ export class OutboundLane {
         },
       );
     } catch (error) {
-      this.#reconnectLater(error instanceof Error ? error.message : String(error), backoffRefusedMs);
+      this.#reconnectLater(messageOf(error), backoffRefusedMs);
       return;
     }
     this.#call = call;

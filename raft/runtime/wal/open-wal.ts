@@ -3,7 +3,7 @@ import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
 import type { HardState } from '../../core/types.ts';
-import { CorruptFileError, DiskError, WrongDataDirError } from '../disk/disk-error.ts';
+import { CorruptFileError, WrongDataDirError, inDiskWords } from '../disk/disk-error.ts';
 import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import type { ReachFaultPoint } from '../fault-point.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';
@@ -44,13 +44,10 @@ export interface OpenedWal {
 /** Opens the log or makes a new one; throws CorruptFileError, WrongDataDirError or DiskError. */
 export async function openWal(options: OpenWalOptions): Promise<OpenedWal> {
   const { dir, fsync, disk = systemDisk } = options;
-  let segments: SegmentName[];
-  try {
+  const segments = await inDiskWords('opening', dir, async () => {
     await disk.mkdir(dir);
-    segments = await listSegments(disk, dir);
-  } catch (error) {
-    throw new DiskError('opening', dir, error);
-  }
+    return listSegments(disk, dir);
+  });
   if (segments.length === 0) {
     if (fsync) await syncDir(disk, dirname(dir));
     return createWal(options);
@@ -94,9 +91,7 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
     if (segment.sequence !== expected) {
       throw new CorruptFileError(segment.file, 0, `the segment before it, number ${expected}, is missing`);
     }
-    const bytes = await disk.readFile(segment.file).catch((error: unknown) => {
-      throw new DiskError('read', segment.file, error);
-    });
+    const bytes = await inDiskWords('read', segment.file, () => disk.readFile(segment.file));
     ({ salt } = checkedHeader(segment, bytes));
     const isLast = i === segments.length - 1;
     let unsyncedFrom = 0;
@@ -121,8 +116,8 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
   return { wal, state, created: false };
 }
 
-async function truncateTail(disk: Disk, file: string, size: number): Promise<void> {
-  try {
+const truncateTail = (disk: Disk, file: string, size: number): Promise<void> =>
+  inDiskWords('truncation', file, async () => {
     const handle = await disk.open(file, 'r+');
     try {
       await handle.truncate(size);
@@ -130,10 +125,7 @@ async function truncateTail(disk: Disk, file: string, size: number): Promise<voi
     } finally {
       await handle.close();
     }
-  } catch (error) {
-    throw new DiskError('truncation', file, error);
-  }
-}
+  });
 
 async function reopen(
   options: OpenWalOptions,
@@ -144,9 +136,7 @@ async function reopen(
   { salt, size, unsynced }: { salt: number; size: number; unsynced: Buffer },
 ): Promise<Wal> {
   const { file } = segments.at(-1)!;
-  const handle = await disk.open(file, 'r+').catch((error: unknown) => {
-    throw new DiskError('opening', file, error);
-  });
+  const handle = await inDiskWords('opening', file, () => disk.open(file, 'r+'));
   if (options.fsync) {
     await makeDurable(disk, options.dir, file, handle, unsynced, size).catch(async (error: unknown) => {
       await handle.close().catch(() => {});
@@ -175,13 +165,11 @@ async function makeDurable(
   unsynced: Buffer,
   size: number,
 ): Promise<void> {
-  try {
+  await inDiskWords('fsync', file, async () => {
     for (let at = 0; at < unsynced.length;) {
       at += await handle.write(unsynced.subarray(at), size - unsynced.length + at);
     }
     await handle.sync();
-  } catch (error) {
-    throw new DiskError('fsync', file, error);
-  }
+  });
   await syncDir(disk, dir);
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { LogIndex } from '../../core/types.ts';
-import { DiskError } from '../disk/disk-error.ts';
+import { DiskError, inDiskWords } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 
 /**
@@ -13,7 +13,7 @@ export interface SegmentName {
   readonly firstIndex: LogIndex;
 }
 
-const hex16 = (value: number): string => value.toString(16).padStart(16, '0');
+export const hex16 = (value: number): string => value.toString(16).padStart(16, '0');
 
 export const segmentFile = (dir: string, sequence: number, firstIndex: LogIndex): string =>
   join(dir, `${hex16(sequence)}-${hex16(firstIndex)}.wal`);
@@ -31,13 +31,7 @@ export async function listSegments(disk: Disk, dir: string): Promise<SegmentName
 }
 
 /** Fsyncs `dir`, so that the creation, renaming and deletion of its files survive a crash. */
-export async function syncDir(disk: Disk, dir: string): Promise<void> {
-  try {
-    await disk.syncDir(dir);
-  } catch (error) {
-    throw new DiskError('fsync', dir, error);
-  }
-}
+export const syncDir = (disk: Disk, dir: string): Promise<void> => inDiskWords('fsync', dir, () => disk.syncDir(dir));
 
 /** Writes `content` to a temporary file, and renames it to `file` once it is durable. Returns the open file. */
 export async function createDurably(

@@ -3,9 +3,9 @@ import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Random } from '../../../base/random.ts';
 import { totalBytes } from '../../core/entry.ts';
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
-import { DiskError } from '../disk/disk-error.ts';
+import { DiskError, inDiskWords } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
-import type { RaftFaultPoint, ReachFaultPoint } from '../fault-point.ts';
+import type { ReachFaultPoint } from '../fault-point.ts';
 import { writeEntries, writeHardState, writeJson, type SnapshotMark, type WalMetadata } from './payload.ts';
 import { encodeSegmentHeader, RecordWriter, walFormatVersion } from './record.ts';
 import { createDurably, segmentFile, syncDir, type SegmentName } from './segment-files.ts';
@@ -149,15 +149,10 @@ export class Wal {
     let removed = false;
     while (this.#segments.length > 1 && this.#segments[1]!.firstIndex <= index + 1) {
       const { file } = this.#segments.shift()!;
-      try {
-        const size = this.#sizes.get(file) ?? 0;
-        await this.#options.disk.unlink(file);
-        this.#sizes.delete(file);
-        this.#olderBytes -= size;
-        removed = true;
-      } catch (error) {
-        throw new DiskError('removal', file, error);
-      }
+      await inDiskWords('removal', file, () => this.#options.disk.unlink(file));
+      this.#olderBytes -= this.#sizes.get(file) ?? 0;
+      this.#sizes.delete(file);
+      removed = true;
     }
     if (removed && this.#options.fsync) await syncDir(this.#options.disk, this.#options.dir);
     if (removed) await this.#options.faultPoint?.('raftAfterWALRelease');
@@ -193,12 +188,12 @@ export class Wal {
         const group = this.#takeGroup();
         const sync = group.some((queued) => queued.sync);
         this.#groupStartedMs = clock.monotonicMs();
-        if (faultPoint !== undefined) await this.#reachFaultPoint('raftBeforeSave', 'write');
+        if (faultPoint !== undefined) await faultPoint('raftBeforeSave');
         const syncedWrite = sync ? this.#syncedWrite() : undefined;
         await this.#write(group, syncedWrite);
         if (syncedWrite !== undefined) this.#synced(this.#groupStartedMs);
         else if (sync) await this.#sync();
-        if (faultPoint !== undefined) await this.#reachFaultPoint('raftAfterSave', 'write');
+        if (faultPoint !== undefined) await faultPoint('raftAfterSave');
         for (const { write } of group) this.#remember(write);
         for (const { done } of group) if (!this.#ended) done();
         if (this.#size >= segmentBytes && !this.#ended) await this.#roll();
@@ -278,14 +273,6 @@ export class Wal {
     }
     this.#syncs++;
     this.#unsyncedFrom = this.#size;
-  }
-
-  async #reachFaultPoint(point: RaftFaultPoint, operation: string): Promise<void> {
-    try {
-      await this.#options.faultPoint?.(point);
-    } catch (error) {
-      throw new DiskError(operation, this.#currentFile, error);
-    }
   }
 
   #remember({ mark, entries, hardState }: WalWrite): void {
