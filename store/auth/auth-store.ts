@@ -1,5 +1,5 @@
+import { intervalOf, KeyIntervals } from '../mvcc/key-intervals.ts';
 import { sameBytes } from '../mvcc/key-name.ts';
-import { PermittedRanges } from './permitted-ranges.ts';
 import { AuthError, permissionType, root, type AuthInfo, type Permission, type Role, type User } from './types.ts';
 
 /** `value` is undefined after a deletion */
@@ -13,9 +13,10 @@ export interface AuthMeta {
   readonly revision: number;
 }
 
+/** The unions of a user's permitted key ranges. For example, a user with [a,d) and [d,f) may read [a,f). */
 interface UserRanges {
-  readonly read: PermittedRanges;
-  readonly write: PermittedRanges;
+  readonly read: KeyIntervals;
+  readonly write: KeyIntervals;
 }
 
 const noBytes = new Uint8Array(0);
@@ -214,15 +215,19 @@ export class AuthStore {
     const user = this.#users.get(who.user);
     if (user === undefined) throw new AuthError('permission-denied');
     if (isAdmin(user)) return;
-    if (!this.#rangesOf(user)[use].cover(key, rangeEnd)) throw new AuthError('permission-denied');
+    if (!this.#rangesOf(user)[use].covers(intervalOf(key, rangeEnd))) throw new AuthError('permission-denied');
   }
 
   #rangesOf(user: User): UserRanges {
     let found = this.#ranges.get(user.name);
     if (found === undefined) {
       const all = user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []);
-      const of = (type: number): PermittedRanges =>
-        new PermittedRanges(all.filter(({ permType }) => permType === type || permType === permissionType.readWrite));
+      const of = (type: number): KeyIntervals =>
+        new KeyIntervals(
+          all
+            .filter(({ permType }) => permType === type || permType === permissionType.readWrite)
+            .map(({ key, rangeEnd }) => intervalOf(key, rangeEnd)),
+        );
       found = { read: of(permissionType.read), write: of(permissionType.write) };
       this.#ranges.set(user.name, found);
     }

@@ -1,12 +1,8 @@
 import type { Method } from '../../../wire/grpc/server.ts';
 import type {
   AuthenticateRequest,
-  AuthRoleGrantPermissionRequest,
-  AuthRoleRevokePermissionRequest,
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
-  AuthUserGrantRoleRequest,
-  AuthUserRevokeRoleRequest,
   NameRequest,
   RoleRequest,
 } from '../../../wire/proto/etcd-auth-types.ts';
@@ -87,14 +83,14 @@ async function changedPassword(
 }
 
 /** Runs `act` as a linearizable read, without a Raft log entry. If auth is enabled, `check` authorizes the caller. */
-async function read<T>(
+async function read(
   context: MemberContext,
   call: Caller,
   check: (access: Access, who: AuthInfo) => void,
-  act: () => T,
-): Promise<T> {
+  act: () => object,
+): Promise<object> {
   await context.barrier.wait();
-  return context.auth.enabled ? context.auth.ask(call, check, act) : act();
+  return withHeader(context, context.auth.enabled ? await context.auth.ask(call, check, act) : act());
 }
 
 const admin = (access: Access): void => access.admin();
@@ -106,24 +102,24 @@ const adminUnless = (access: Access, own: boolean): void => {
 function readMethods(context: MemberContext): Method[] {
   const state = (): MemberContext['stateMachine']['state']['auth'] => context.stateMachine.state.auth;
   return [
-    unary(context, '/etcdserverpb.Auth/AuthStatus', async (_request, call) => {
+    unary(context, '/etcdserverpb.Auth/AuthStatus', (_request, call) => {
       const status = (): object => ({ enabled: state().enabled, authRevision: state().revision });
-      return withHeader(context, await read(context, call, () => {}, status));
+      return read(context, call, () => {}, status);
     }),
-    unary(context, '/etcdserverpb.Auth/UserGet', async ({ name }: NameRequest, call) => {
+    unary(context, '/etcdserverpb.Auth/UserGet', ({ name }: NameRequest, call) => {
       const check = (access: Access, { user }: AuthInfo): void => adminUnless(access, name === user);
-      return withHeader(context, await read(context, call, check, () => ({ roles: state().userRoles(name) })));
+      return read(context, call, check, () => ({ roles: state().userRoles(name) }));
     }),
-    unary(context, '/etcdserverpb.Auth/UserList', async (_request, call) =>
-      withHeader(context, await read(context, call, admin, () => ({ users: state().userList() }))),
+    unary(context, '/etcdserverpb.Auth/UserList', (_request, call) =>
+      read(context, call, admin, () => ({ users: state().userList() })),
     ),
-    unary(context, '/etcdserverpb.Auth/RoleGet', async ({ role }: RoleRequest, call) => {
+    unary(context, '/etcdserverpb.Auth/RoleGet', ({ role }: RoleRequest, call) => {
       const check = (access: Access, { user }: AuthInfo): void =>
         adminUnless(access, state().users.get(user)?.roles.includes(role) === true);
-      return withHeader(context, await read(context, call, check, () => ({ perm: state().rolePermissions(role) })));
+      return read(context, call, check, () => ({ perm: state().rolePermissions(role) }));
     }),
-    unary(context, '/etcdserverpb.Auth/RoleList', async (_request, call) =>
-      withHeader(context, await read(context, call, admin, () => ({ roles: state().roleList() }))),
+    unary(context, '/etcdserverpb.Auth/RoleList', (_request, call) =>
+      read(context, call, admin, () => ({ roles: state().roleList() })),
     ),
   ];
 }
@@ -142,33 +138,28 @@ export function authMethods(context: MemberContext): Method[] {
     logChange(context, auth);
     return withHeader(context, result);
   };
+  /** Defines a method whose request becomes the command's `field` as it is. */
+  const proposing = (name: string, field: keyof AuthCommand): Method =>
+    unary(context, `/etcdserverpb.Auth/${name}`, (request: object, call) => change(call, { [field]: request }));
   return [
     ...readMethods(context),
     unary(context, '/etcdserverpb.Auth/Authenticate', async (request: AuthenticateRequest, call) =>
       withHeader(context, await authenticate(context, request, call.peer)),
     ),
-    unary(context, '/etcdserverpb.Auth/AuthEnable', (_request, call) => change(call, { enable: {} })),
-    unary(context, '/etcdserverpb.Auth/AuthDisable', (_request, call) => change(call, { disable: {} })),
+    proposing('AuthEnable', 'enable'),
+    proposing('AuthDisable', 'disable'),
     unary(context, '/etcdserverpb.Auth/UserAdd', async (request: AuthUserAddRequest, call) =>
       change(call, { userAdd: await withoutPassword(context, request, call) }),
     ),
-    unary(context, '/etcdserverpb.Auth/UserDelete', (userDelete: NameRequest, call) => change(call, { userDelete })),
+    proposing('UserDelete', 'userDelete'),
     unary(context, '/etcdserverpb.Auth/UserChangePassword', async (request: AuthUserChangePasswordRequest, call) =>
       change(call, { userChangePassword: await changedPassword(context, request, call) }),
     ),
-    unary(context, '/etcdserverpb.Auth/UserGrantRole', (userGrantRole: AuthUserGrantRoleRequest, call) =>
-      change(call, { userGrantRole }),
-    ),
-    unary(context, '/etcdserverpb.Auth/UserRevokeRole', (userRevokeRole: AuthUserRevokeRoleRequest, call) =>
-      change(call, { userRevokeRole }),
-    ),
-    unary(context, '/etcdserverpb.Auth/RoleAdd', (roleAdd: NameRequest, call) => change(call, { roleAdd })),
-    unary(context, '/etcdserverpb.Auth/RoleDelete', (roleDelete: RoleRequest, call) => change(call, { roleDelete })),
-    unary(context, '/etcdserverpb.Auth/RoleGrantPermission', (r: AuthRoleGrantPermissionRequest, call) =>
-      change(call, { roleGrantPermission: r }),
-    ),
-    unary(context, '/etcdserverpb.Auth/RoleRevokePermission', (r: AuthRoleRevokePermissionRequest, call) =>
-      change(call, { roleRevokePermission: r }),
-    ),
+    proposing('UserGrantRole', 'userGrantRole'),
+    proposing('UserRevokeRole', 'userRevokeRole'),
+    proposing('RoleAdd', 'roleAdd'),
+    proposing('RoleDelete', 'roleDelete'),
+    proposing('RoleGrantPermission', 'roleGrantPermission'),
+    proposing('RoleRevokePermission', 'roleRevokePermission'),
   ];
 }

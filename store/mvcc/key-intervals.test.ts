@@ -1,12 +1,12 @@
 import t from 'tap';
-import { keyBytes } from '../mvcc/key-name.ts';
-import { PermittedRanges } from './permitted-ranges.ts';
+import { intervalOf, KeyIntervals, type KeyInterval } from './key-intervals.ts';
+import { keyBytes } from './key-name.ts';
 
 const noEnd = new Uint8Array(0);
 /** `a` is a single key, `a-c` is [a, c), and `a-` is all keys from a on */
-function rangeOf(text: string): { key: Uint8Array; rangeEnd: Uint8Array } {
+function rangeOf(text: string): KeyInterval {
   const [from = '', to] = text.split('-');
-  return { key: keyBytes(from), rangeEnd: to === undefined ? noEnd : keyBytes(to === '' ? '\0' : to) };
+  return intervalOf(keyBytes(from), to === undefined ? noEnd : keyBytes(to === '' ? '\0' : to));
 }
 
 const cases: readonly { name: string; granted: string; covered: string; not: string }[] = [
@@ -26,14 +26,12 @@ const cases: readonly { name: string; granted: string; covered: string; not: str
 
 for (const { name, granted, covered, not } of cases) {
   void t.test(`the union of ranges: ${name}`, (t) => {
-    const ranges = new PermittedRanges(granted.split(' ').filter(Boolean).map(rangeOf));
+    const ranges = new KeyIntervals(granted.split(' ').filter(Boolean).map(rangeOf));
     for (const text of covered.split(' ').filter(Boolean)) {
-      const { key, rangeEnd } = rangeOf(text);
-      t.ok(ranges.cover(key, rangeEnd), `${JSON.stringify(text)} is covered`);
+      t.ok(ranges.covers(rangeOf(text)), `${JSON.stringify(text)} is covered`);
     }
     for (const text of not.split(' ').filter(Boolean)) {
-      const { key, rangeEnd } = rangeOf(text);
-      t.notOk(ranges.cover(key, rangeEnd), `${JSON.stringify(text)} is not covered`);
+      t.notOk(ranges.covers(rangeOf(text)), `${JSON.stringify(text)} is not covered`);
     }
     t.end();
   });
@@ -45,14 +43,13 @@ void t.test('the union of ranges agrees with a check of each key', (t) => {
   for (const from of letters) for (const to of [...letters, 'g']) if (from < to) all.push(`${from}-${to}`);
   for (const [i, first] of all.entries()) {
     for (const second of all.slice(i)) {
-      const ranges = new PermittedRanges([rangeOf(first), rangeOf(second)]);
+      const ranges = new KeyIntervals([rangeOf(first), rangeOf(second)]);
       const holds = (key: string): boolean =>
         [first, second].some((range) => key >= range.slice(0, 1) && key < range.slice(2));
       for (const asked of all) {
         const keys = [...letters].filter((key) => key >= asked.slice(0, 1) && key < asked.slice(2));
-        const { key, rangeEnd } = rangeOf(asked);
         const wanted = keys.every(holds);
-        if (ranges.cover(key, rangeEnd) !== wanted) t.fail(`${first} and ${second}: ${asked} should be ${wanted}`);
+        if (ranges.covers(rangeOf(asked)) !== wanted) t.fail(`${first} and ${second}: ${asked} should be ${wanted}`);
       }
     }
   }
