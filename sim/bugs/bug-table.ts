@@ -1,4 +1,4 @@
-import { bugGroups } from './all-bugs.ts';
+import { bugGroups, allBugs } from './all-bugs.ts';
 import type { Bug, Simulation } from './bug.ts';
 
 /** Returns the name under which the results of the bug-free build are recorded. */
@@ -63,10 +63,9 @@ function summary(bugs: readonly Bug[], record: Readonly<Record<string, HuntRecor
 
 /** Returns the page as Markdown. */
 export function bugTable(record: Readonly<Record<string, HuntRecord>>): string {
-  const bugs = bugGroups.flatMap(({ bugs }) => bugs);
   const head = '| bug | what it does | etcd | run | found by | seeds |\n| --- | --- | --- | --- | --- | ---: |';
   const groups = bugGroups.map(
     ({ title, bugs }) => `## ${title}\n\n${head}\n${bugs.map((bug) => row(bug, record[bug.name])).join('\n')}\n`,
   );
-  return [intro, summary(bugs, record), ...groups].join('\n');
+  return [intro, summary(allBugs, record), ...groups].join('\n');
 }

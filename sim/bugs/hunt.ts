@@ -7,10 +7,11 @@
  * bug must pass as many seeds as it took to find the hardest bug. --write saves the results in bench/results and
  * updates the table in docs.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format } from 'oxfmt';
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { allBugs } from './all-bugs.ts';
@@ -38,14 +39,6 @@ const { values } = scriptFlags(import.meta.url, {
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 
-function readRecord(): Record<string, HuntRecord> {
-  try {
-    return JSON.parse(readFileSync(recordFile, 'utf8')) as Record<string, HuntRecord>;
-  } catch {
-    return {};
-  }
-}
-
 async function save(record: Record<string, HuntRecord>): Promise<void> {
   const known = [cleanName('cluster'), cleanName('core'), ...allBugs.map(({ name }) => name)].filter(
     (name) => record[name] !== undefined,
@@ -69,7 +62,7 @@ async function hunt(name: string, bug: Bug | undefined, simulation: Simulation, 
 
 const only = values.simulation === undefined ? undefined : (values.simulation as Simulation);
 const simulationOf = (bug: Bug): Simulation => only ?? bug.simulation ?? 'cluster';
-const record = readRecord();
+const record = (maybeReadJson(recordFile) ?? {}) as Record<string, HuntRecord>;
 const patterns = (values.bug ?? ['']).map((pattern) => new RegExp(pattern));
 const wanted = allBugs.filter(
   ({ name }) =>

@@ -1,8 +1,8 @@
 /** Random runs never fill the state machine's buffer, and their stops rarely hit a snapshot. These runs do both. */
 import t from 'tap';
 import { bytesOf } from '../../check/wire.ts';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 import { withPressure } from '../simulator/testing/with-pressure.ts';
 import type { SimCluster, SimMember } from '../simulator/types.ts';
 

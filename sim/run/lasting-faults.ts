@@ -3,7 +3,7 @@ import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import type { SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { checkMembersRespond, type LivenessParts } from './liveness.ts';
-import type { RunConfig } from './run-config.ts';
+import { type RunConfig, pick } from './run-config.ts';
 
 /** Each member that stays available gets one of these delays for its disk syncs. Half of the choices are 0. */
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
@@ -27,8 +27,6 @@ const outages: Readonly<Record<string, Outage>> = {
   killed: (env, member) => env.crash(member, { kind: 'process' }),
   'without power': (env, member) => env.crash(member, { kind: 'power' }),
 };
-
-const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
 
 /**
  * The time limit for an election and a commit. It allows for a member that first needs a snapshot,

@@ -1,7 +1,7 @@
 /** A paused member resumes and receives a timeout-now message for a transfer that the leader aborted long ago. */
 import t from 'tap';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 
 const sleepMs = 4000;
 

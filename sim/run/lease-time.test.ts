@@ -1,7 +1,7 @@
 /** A lease's remaining TTL reflects each acknowledged grant and renewal, even if the leader applies them last. */
 import t from 'tap';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 import { withPressure } from '../simulator/testing/with-pressure.ts';
 
 const ID = 7n;

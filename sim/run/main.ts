@@ -1,5 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { describeFault } from './nemesis.ts';
 import { parseOptions, usage, type SimOptions } from './options.ts';
 import { runAll, serveJobs } from './pool.ts';
@@ -88,18 +89,7 @@ async function runMany(options: SimOptions): Promise<number> {
   });
   if (options.summary !== undefined) progress.writeSummary(options.summary);
   const [failed] = progress.failed;
-  if (failed !== undefined && options.shrink) {
-    await new Promise<void>((resolve, reject) => {
-      setImmediate(() => {
-        try {
-          shrinkFailure(failed, options.run);
-          resolve();
-        } catch (error) {
-          reject(error instanceof Error ? error : new Error(String(error)));
-        }
-      });
-    });
-  }
+  if (failed !== undefined && options.shrink) await inMacroTask(() => shrinkFailure(failed, options.run));
   if (!options.json) {
     print(`\n${coverageTable(progress.totals, faultNames)}`);
     print(progress.ended());

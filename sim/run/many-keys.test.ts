@@ -10,8 +10,8 @@ import type {
   RangeResponse,
   WatchResponse,
 } from '../../wire/proto/etcd-types.ts';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 
 const keys = 9000;
 const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };

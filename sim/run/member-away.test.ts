@@ -1,7 +1,7 @@
 /** A member that was down during a membership change must catch up. */
 import t from 'tap';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 import type { Simulator } from '../simulator/types.ts';
 import { FaultEnv } from './fault-env.ts';
 import { addMember } from './member-changes.ts';

@@ -1,3 +1,4 @@
+import { idToBigint } from '../../store/etcd/options/member-ids.ts';
 import { nameOf } from '../simulator/sim-cluster.ts';
 import { peerUrl } from '../simulator/sim-network.ts';
 import type { SimCallError, SimMember } from '../simulator/types.ts';
@@ -16,8 +17,6 @@ interface Listed {
   readonly peerURLs: readonly string[];
 }
 type MemberList = readonly Listed[];
-
-const idOf = (member: SimMember): bigint => BigInt(`0x${member.id}`);
 
 /**
  * Reads the member list linearizably from the leader, or, if there is none, from the live member that `attempt`
@@ -70,15 +69,10 @@ async function ask(
 const withUrl = (list: MemberList, url: string): Listed | undefined =>
   list.find(({ peerURLs }) => peerURLs.includes(url));
 
-/** Adds a member the way an administrator would: adds it as a learner, starts it, and promotes it once caught up. */
-async function add(env: FaultEnv): Promise<boolean> {
-  const { sim, stats } = env;
-  const { cluster } = sim;
+/** Starts the member at the next free place, which `list` already contains. */
+function startAdded(env: FaultEnv, list: MemberList): void {
+  const { cluster } = env.sim;
   const place = cluster.members.length;
-  const url = peerUrl(place);
-  const request = { peerURLs: [url], isLearner: true };
-  const list = await ask(env, 'MemberAdd', request, (found) => withUrl(found, url) !== undefined);
-  if (list === undefined) return false;
   // the flag --initial-cluster: the name and peer URLs of each member
   const initialCluster: Record<string, readonly string[]> = {};
   for (const { peerURLs } of list) {
@@ -87,6 +81,16 @@ async function add(env: FaultEnv): Promise<boolean> {
   }
   cluster.addMember({ initialCluster });
   env.bringUp(place);
+}
+
+/** Adds a member the way an administrator would: adds it as a learner, starts it, and promotes it once caught up. */
+async function add(env: FaultEnv): Promise<boolean> {
+  const { sim, stats } = env;
+  const url = peerUrl(sim.cluster.members.length);
+  const request = { peerURLs: [url], isLearner: true };
+  const list = await ask(env, 'MemberAdd', request, (found) => withUrl(found, url) !== undefined);
+  if (list === undefined) return false;
+  startAdded(env, list);
   stats.add('members added as learners');
   await sim.sleep(pauseMs);
   const { ID } = withUrl(list, url)!;
@@ -98,7 +102,7 @@ async function add(env: FaultEnv): Promise<boolean> {
 
 async function remove(env: FaultEnv, member: SimMember): Promise<boolean> {
   const { sim, stats } = env;
-  const ID = idOf(member);
+  const ID = idToBigint(member.id);
   env.leaving.add(member.place);
   const gone = (found: MemberList): boolean => found.every((one) => one.ID !== ID);
   if ((await ask(env, 'MemberRemove', { ID }, gone)) === undefined) return false;
@@ -152,14 +156,6 @@ export async function settleMembership(env: FaultEnv): Promise<boolean> {
     if (withUrl(list, peerUrl(place)) === undefined) env.retire(place);
   }
   // an interrupted change may have added a member that never started
-  const place = cluster.members.length;
-  const added = withUrl(list, peerUrl(place));
-  if (added !== undefined) {
-    const initialCluster: Record<string, readonly string[]> = {};
-    for (const { peerURLs } of list) initialCluster[peerURLs.join()] = peerURLs;
-    delete initialCluster[peerUrl(place)];
-    cluster.addMember({ initialCluster: { ...initialCluster, [nameOf(place)]: [peerUrl(place)] } });
-    env.bringUp(place);
-  }
+  if (withUrl(list, peerUrl(cluster.members.length)) !== undefined) startAdded(env, list);
   return true;
 }

@@ -1,4 +1,5 @@
 import { fork, type ChildProcess } from 'node:child_process';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { drawConfig, type RunOptions } from './run-config.ts';
 import { runSeed, type RunResult } from './run-seed.ts';
 
@@ -7,17 +8,7 @@ export interface Job {
   readonly options: RunOptions;
 }
 
-/** Runs a seed from `setImmediate`, because the simulator drains microtasks, which is impossible inside a microtask. */
-export const runJob = ({ seed, options }: Job): Promise<RunResult> =>
-  new Promise((resolve, reject) => {
-    setImmediate(() => {
-      try {
-        resolve(runSeed(drawConfig(seed, options)));
-      } catch (error) {
-        reject(error instanceof Error ? error : new Error(String(error)));
-      }
-    });
-  });
+const runJob = ({ seed, options }: Job): Promise<RunResult> => inMacroTask(() => runSeed(drawConfig(seed, options)));
 
 /** `elsewhereCpuUs` is the CPU time that the worker process has used since its previous result. */
 export type OnResult = (result: RunResult, elsewhereCpuUs: number) => void;

@@ -52,7 +52,7 @@ const sparingShare = 0.8;
 const smallSegmentsShare = 0.7;
 
 const between = (random: Random, least: number, most: number): number => least + random.below(most - least + 1);
-const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
+export const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
 
 /**
  * Draws a different configuration for each seed ("swarm testing").

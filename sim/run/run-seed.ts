@@ -122,8 +122,7 @@ class Run {
       action();
     } catch (error) {
       if (error instanceof CannotDrainError) throw error;
-      const cause = error instanceof Error ? error : new Error(String(error));
-      this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
+      this.#unhandled(error);
     }
   }
 
@@ -161,10 +160,12 @@ class Run {
 
   /** Starts a task of the workload. If it rejects, the run fails with an 'unhandled' violation. */
   #spawn(task: Promise<void>): void {
-    task.catch((error: unknown) => {
-      const cause = error instanceof Error ? error : new Error(String(error));
-      this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
-    });
+    task.catch((error: unknown) => this.#unhandled(error));
+  }
+
+  #unhandled(error: unknown): void {
+    const cause = error instanceof Error ? error : new Error(String(error));
+    this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
   }
 
   #checkHistory(): void {

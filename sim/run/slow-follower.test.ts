@@ -1,8 +1,8 @@
 /** A follower with a slow disk must answer within the request timeout, even if writes keep it behind the leader. */
 import t from 'tap';
 import { bytesOf } from '../../check/wire.ts';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 
 const key = bytesOf('a');
 const requests = {

@@ -1,7 +1,7 @@
 /** A leader must step down if its appends do not reach a majority, but not if slow disks merely delay them. */
 import t from 'tap';
+import { inMacroTask } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
-import { inMacroTask } from '../simulator/testing/settle.ts';
 import type { SimMember, Simulator } from '../simulator/types.ts';
 
 const seeds = Array.from({ length: 10 }, (_, i) => i + 1);

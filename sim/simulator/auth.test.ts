@@ -1,6 +1,6 @@
 import t from 'tap';
+import { inMacroTask } from './microtasks.ts';
 import { createSimulator } from './simulator.ts';
-import { inMacroTask } from './testing/settle.ts';
 import type { SimCallError, Simulator } from './types.ts';
 
 const b = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

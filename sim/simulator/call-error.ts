@@ -1,4 +1,4 @@
-import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import { grpcCode, asGrpcError } from '../../wire/grpc/server.ts';
 import type { SimCallError } from './types.ts';
 
 export class CallError extends Error implements SimCallError {
@@ -18,6 +18,6 @@ export const timedOut = (): CallError => new CallError(grpcCode.deadlineExceeded
 
 /** Converts a handler's error to the client's error. */
 export function callErrorOf(error: unknown): CallError {
-  if (error instanceof GrpcError) return new CallError(error.code, error.message, true);
-  return new CallError(grpcCode.unknown, error instanceof Error ? error.message : String(error), true);
+  const { code, message } = asGrpcError(error);
+  return new CallError(code, message, true);
 }

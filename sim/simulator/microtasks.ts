@@ -37,3 +37,15 @@ export function assertDrains(): void {
     'the simulation was run from within a promise job, where promises do not resolve: call it from a script, setImmediate or setTimeout',
   );
 }
+
+/** Runs the action in a new macrotask, because `drainMicrotasks` does not work inside a microtask. */
+export const inMacroTask = <T>(action: () => T): Promise<T> =>
+  new Promise((resolve, reject) => {
+    setImmediate(() => {
+      try {
+        resolve(action());
+      } catch (error) {
+        reject(error);
+      }
+    });
+  });

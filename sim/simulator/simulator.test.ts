@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
+import { inMacroTask } from './microtasks.ts';
 import { createSimulator } from './simulator.ts';
 import { hashOfRun } from './testing/hash-of-run.ts';
-import { inMacroTask } from './testing/settle.ts';
 import type { Simulator } from './types.ts';
 
 const b = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

@@ -5,10 +5,9 @@ import { emptyConfState } from '../../raft/core/memory-storage.ts';
 import type { Entry } from '../../raft/core/types.ts';
 import { openWal } from '../../raft/runtime/wal/open-wal.ts';
 import { EventQueue, ProcessLifetime } from './event-queue.ts';
-import { drainMicrotasks } from './microtasks.ts';
+import { drainMicrotasks, inMacroTask } from './microtasks.ts';
 import { MachineClock } from './sim-clock.ts';
 import { SimDisk } from './sim-disk.ts';
-import { inMacroTask } from './testing/settle.ts';
 
 const boot = { kind: 'boot' as const, index: 1, term: 1, confState: emptyConfState, logStart: { index: 1, term: 1 } };
 

@@ -11,15 +11,3 @@ export async function settle<T>(queue: EventQueue, promise: Promise<T>): Promise
   }
   return noted;
 }
-
-/** Runs the action in a new macrotask, because `drainMicrotasks` does not work inside a microtask. */
-export const inMacroTask = <T>(action: () => T): Promise<T> =>
-  new Promise((resolve, reject) => {
-    setImmediate(() => {
-      try {
-        resolve(action());
-      } catch (error) {
-        reject(error);
-      }
-    });
-  });
