@@ -1,5 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import type { Kv, LeaseGrantResult, Outcome, Request } from '../../check/history.ts';
+import { grpcCode } from '../../wire/grpc/server.ts';
+import { CallError } from '../simulator/call-error.ts';
 import type { SimCallError, SimClient } from '../simulator/types.ts';
 import { RequestSource, type Drawn, type ClientState, type Weights } from './requests.ts';
 import { takeLock } from './take-lock.ts';
@@ -188,10 +190,12 @@ export class WorkloadClient {
       const stream = this.#client.stream<object, WireAnswer>(this.#place, methods['lease-keep-alive'], {
         onMessage: (answer) => settle(() => resolve(answer)),
         onEnd: (error) =>
-          settle(() => reject(error ?? callError('the keep-alive stream ended without an answer', 14, true))),
+          settle(() =>
+            reject(error ?? new CallError(grpcCode.unavailable, 'the keep-alive stream ended without an answer', true)),
+          ),
       });
       const cancelTimeout = sim.after(keepAliveTimeoutMs, () =>
-        settle(() => reject(callError('no answer to a keep-alive', 4, true))),
+        settle(() => reject(new CallError(grpcCode.deadlineExceeded, 'no answer to a keep-alive', true))),
       );
       stream.send(wireRequest(request));
     });
@@ -249,6 +253,3 @@ export class WorkloadClient {
 }
 
 const byKey = (kvs: Kv[]): Kv[] => kvs.sort((a, b) => (a.key < b.key ? -1 : 1));
-
-const callError = (text: string, code: number, sent: boolean): SimCallError =>
-  Object.assign(new Error(text), { code, sent });

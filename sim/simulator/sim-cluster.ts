@@ -8,15 +8,17 @@ const defaults: Partial<EtcdMemberOptions> = { snapshotCount: 200, catchUpEntrie
 
 export const nameOf = (place: Place): string => `n${place}`;
 
+/** the flag --initial-cluster for the first `size` places */
+const clusterOf = (size: number): EtcdMemberOptions['initialCluster'] =>
+  Object.fromEntries(Array.from({ length: size }, (_, place) => [nameOf(place), [peerUrl(place)]]));
+
 export class Cluster implements SimCluster {
   readonly #sim: MemberHost;
   readonly members: ClusterMember[] = [];
 
   constructor(sim: MemberHost, size: number) {
     this.#sim = sim;
-    const initialCluster = Object.fromEntries(
-      Array.from({ length: size }, (_, place) => [nameOf(place), [peerUrl(place)]]),
-    );
+    const initialCluster = clusterOf(size);
     for (let place = 0; place < size; place++) this.#add({ initialCluster });
   }
 
@@ -59,8 +61,7 @@ export class Cluster implements SimCluster {
   }
 
   addMember(options: Partial<EtcdMemberOptions> = {}): Place {
-    const place = this.members.length;
-    const initialCluster = Object.fromEntries(Array.from({ length: place + 1 }, (_, i) => [nameOf(i), [peerUrl(i)]]));
+    const initialCluster = clusterOf(this.members.length + 1);
     return this.#add({ initialCluster, initialClusterState: 'existing', ...options });
   }
 

@@ -1,3 +1,4 @@
+import { partitionPoint } from '../../base/partition-point.ts';
 import type { Random } from '../../base/random.ts';
 import { chance } from './sim-random.ts';
 import type { UnsyncedFate } from './types.ts';
@@ -158,11 +159,8 @@ function partOf(change: Write, from: number, to: number): Write[] {
 const pageOf = (offset: number): number => offset - (offset % pageBytes);
 
 /** Counts the changes before the one with that number. */
-function countBelow(changes: readonly Change[], number: number): number {
-  let count = 0;
-  while (count < changes.length && changes[count]!.number < number) count++;
-  return count;
-}
+const countBelow = (changes: readonly Change[], number: number): number =>
+  partitionPoint(changes, (change) => change.number < number);
 
 /** Applies those unsynced changes that survive a power loss or a failed sync. `fate` decides which. */
 function survive(durable: Extent, changes: readonly Change[], fate: UnsyncedFate, random: Random): void {

@@ -1,14 +1,14 @@
+import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
 
-const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'latin1'));
 
 async function* sortedEntries(
   content: ReadonlyMap<string, Uint8Array>,
   range: EntryRange = {},
 ): AsyncIterable<readonly BackendEntry[]> {
-  const from = range.gte === undefined ? '' : nameOf(range.gte);
-  const to = range.lt === undefined ? undefined : nameOf(range.lt);
+  const from = range.gte === undefined ? '' : latin1Of(range.gte);
+  const to = range.lt === undefined ? undefined : latin1Of(range.lt);
   const names = [...content.keys()].filter((name) => name >= from && (to === undefined || name < to)).sort();
   if (names.length > 0) yield names.map((name) => ({ key: bytesOf(name), value: content.get(name)! }));
 }
@@ -19,8 +19,8 @@ export class MemoryBackend implements Backend {
 
   write(ops: readonly WriteOp[]): Promise<void> {
     for (const { key, value } of ops) {
-      if (value === undefined) this.#content.delete(nameOf(key));
-      else this.#content.set(nameOf(key), value.slice());
+      if (value === undefined) this.#content.delete(latin1Of(key));
+      else this.#content.set(latin1Of(key), value.slice());
     }
     return Promise.resolve();
   }
@@ -30,7 +30,7 @@ export class MemoryBackend implements Backend {
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    return Promise.resolve(this.#content.get(nameOf(key)));
+    return Promise.resolve(this.#content.get(latin1Of(key)));
   }
 
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]> {
@@ -40,7 +40,7 @@ export class MemoryBackend implements Backend {
   snapshot(): BackendSnapshot {
     const content = new Map(this.#content);
     return {
-      get: (key) => Promise.resolve(content.get(nameOf(key))),
+      get: (key) => Promise.resolve(content.get(latin1Of(key))),
       entries: (range) => sortedEntries(content, range),
       close: () => Promise.resolve(),
     };
@@ -48,7 +48,7 @@ export class MemoryBackend implements Backend {
 
   async replace(entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
     const content = new Map<string, Uint8Array>();
-    for await (const batch of entries) for (const { key, value } of batch) content.set(nameOf(key), value.slice());
+    for await (const batch of entries) for (const { key, value } of batch) content.set(latin1Of(key), value.slice());
     this.#content = content;
   }
 

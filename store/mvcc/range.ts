@@ -18,7 +18,7 @@ const sortFields: Readonly<Record<number, SortField>> = {
 
 const limitOf = (r: RangeRequest): number => (r.limit !== undefined && r.limit > 0 ? r.limit : Infinity);
 
-const hasFilters = (r: RangeRequest): boolean =>
+export const hasFilters = (r: RangeRequest): boolean =>
   (r.minModRevision ?? 0) !== 0 ||
   (r.maxModRevision ?? 0) !== 0 ||
   (r.minCreateRevision ?? 0) !== 0 ||

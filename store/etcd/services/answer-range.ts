@@ -1,6 +1,6 @@
 import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { sortAndLimit, sortOrder, sortTarget } from '../../mvcc/range.ts';
+import { sortAndLimit, sortOrder, sortTarget, hasFilters } from '../../mvcc/range.ts';
 import type { Steps } from '../../mvcc/steps.ts';
 import { type RangeResult, MvccError } from '../../mvcc/types.ts';
 import { etcd } from '../state-machine/command.ts';
@@ -20,10 +20,8 @@ const sliceBytes = 2 * 1024 * 1024;
 const isLong = (r: RangeRequest): boolean => r.limit <= 0 || r.limit > firstSliceKeys;
 
 /** True if the response is a run of keys in ascending order, which can be read in slices. */
-function isSliceable(r: RangeRequest): boolean {
-  if (r.sortOrder === sortOrder.descend || r.sortTarget !== sortTarget.key) return false;
-  return !(r.minModRevision || r.maxModRevision || r.minCreateRevision || r.maxCreateRevision);
-}
+const isSliceable = (r: RangeRequest): boolean =>
+  r.sortOrder !== sortOrder.descend && r.sortTarget === sortTarget.key && !hasFilters(r);
 
 /** Chooses the records in one step, and then sorts and encodes them. */
 function* sorted(context: MemberContext, request: RangeRequest): Steps<object> {

@@ -2,7 +2,7 @@ import { type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/serve
 import type { RangeRequest, RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
-import { sortOrder, sortTarget } from '../../mvcc/range.ts';
+import { sortOrder, sortTarget, hasFilters } from '../../mvcc/range.ts';
 import type { RangeResult } from '../../mvcc/types.ts';
 import { checkRange } from './request-check.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
@@ -17,9 +17,7 @@ function check(r: RangeRequest): void {
   if (!keyOrder) {
     throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support custom sort orders');
   }
-  if (r.minModRevision || r.maxModRevision || r.minCreateRevision || r.maxCreateRevision) {
-    throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support revision filters');
-  }
+  if (hasFilters(r)) throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support revision filters');
 }
 
 /** Estimates the number of keys for a chunk of the wanted size, like etcd. */
