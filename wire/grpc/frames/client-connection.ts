@@ -224,7 +224,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     if (assembler === undefined) {
       // most frames contain exactly one message
       const whole = wholeMessage(data);
-      if (whole !== undefined) {
+      if (whole !== undefined && whole.length <= this.#messageBytesMax) {
         call.listener.message(whole);
         return;
       }

@@ -17,10 +17,10 @@ async function serve(test: Test, handle: StreamHandler<Uint8Array, Uint8Array>):
   return `http://127.0.0.1:${server.ports[0]}`;
 }
 
-function open(test: Test, url: string) {
+function open(test: Test, url: string, maxMessageBytes = 8 * 1024 * 1024) {
   const seen = { messages: [] as Uint8Array[], drains: 0, ends: [] as string[] };
   const stream = new GrpcStream(
-    { url, path, metadata: { name: 'me' }, maxMessageBytes: 8 * 1024 * 1024 },
+    { url, path, metadata: { name: 'me' }, maxMessageBytes },
     {
       onMessage: (message) => void seen.messages.push(message),
       onDrain: () => void seen.drains++,
@@ -82,4 +82,15 @@ void t.test('a refused or invalid connection calls onEnd once, and close() does 
   closed.stream.close();
   t.ok(closed.stream.send(Buffer.from('z')), 'messages sent after close are dropped');
   t.strictSame([nonsense.seen.ends.length, refused.seen.ends.length, closed.seen.ends.length], [1, 1, 0]);
+});
+
+void t.test('a message above the size limit ends the call, even if it arrives in one frame', async (t) => {
+  const url = await serve(t, async (stream) => {
+    for (const size of [100, 101]) stream.send(Buffer.alloc(size));
+    await stream.drained();
+  });
+  const { seen } = open(t, url, 100);
+  await eventually('end', () => seen.ends.length > 0);
+  t.strictSame(seen.ends, ['8 grpc: received message larger than max (101 vs. 100)']);
+  t.equal(seen.messages.length, 1);
 });
