@@ -74,7 +74,7 @@ export class Progress {
       command: `npm run sim -- ${args.join(' ')}`,
       version,
       node: process.version,
-      stateMachine: `${cpus().length} x ${cpus()[0]?.model ?? ''}`,
+      machine: `${cpus().length} x ${cpus()[0]?.model ?? ''}`,
       from,
       seeds: this.#seeds,
       next: this.#next,

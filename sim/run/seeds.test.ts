@@ -47,6 +47,7 @@ void t.test('the summary of a run with --jobs 2 shows which seeds ran, and the s
   );
   t.ok(Number(summary['simulated seconds']) >= 15);
   t.ok(Number(summary['processor seconds']) > 0);
+  t.match(summary['machine'], /^\d+ x /, 'it names the CPUs, under the same key as other results');
 });
 
 void t.test('the exit code is 0 for success and 2 for wrong options', async (t) => {
