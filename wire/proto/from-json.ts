@@ -4,6 +4,7 @@
  * Unknown fields are ignored. Error messages match those of Go's protojson, which etcd's gateway uses.
  */
 import protobuf from 'protobufjs';
+import { memoizedByObject } from '../../base/memoized.ts';
 import { JsonCursor } from '../../base/text/json-cursor.ts';
 
 export class FromJsonError extends Error {
@@ -24,27 +25,15 @@ const ranges: Readonly<Record<string, Range>> = {
 };
 const safeMax = BigInt(Number.MAX_SAFE_INTEGER);
 
-interface FieldInfo {
-  readonly field: protobuf.Field;
-  /** set for members of a oneof */
-  readonly union: protobuf.OneOf | null;
-}
-const known = new WeakMap<protobuf.Type, ReadonlyMap<string, FieldInfo>>();
-
-function fieldsOf(type: protobuf.Type): ReadonlyMap<string, FieldInfo> {
-  let fields = known.get(type);
-  if (fields === undefined) {
-    const made = new Map<string, FieldInfo>();
-    for (const field of type.fieldsArray) {
-      field.resolve();
-      const info = { field, union: field.partOf };
-      made.set(protoNameOf(field), info);
-      made.set(jsonNameOf(field), info);
-    }
-    known.set(type, (fields = made));
+const fieldsOf = memoizedByObject((type: protobuf.Type): ReadonlyMap<string, protobuf.Field> => {
+  const fields = new Map<string, protobuf.Field>();
+  for (const field of type.fieldsArray) {
+    field.resolve();
+    fields.set(protoNameOf(field), field);
+    fields.set(jsonNameOf(field), field);
   }
   return fields;
-}
+});
 
 type Named = protobuf.Field & { protoName?: string; jsonName?: string };
 export const protoNameOf = (field: protobuf.Field): string => (field as Named).protoName ?? field.name;
@@ -146,25 +135,25 @@ class Reader {
       const at = json.pos;
       const name = json.token();
       json.token(); // a colon
-      const info = fields.get(JSON.parse(name) as string);
-      if (info === undefined) {
+      const field = fields.get(JSON.parse(name) as string);
+      if (field === undefined) {
         json.skip();
         continue;
       }
-      if (seen.has(info.field)) this.#refuse(at, `duplicate field ${name}`);
-      seen.add(info.field);
+      if (seen.has(field)) this.#refuse(at, `duplicate field ${name}`);
+      seen.add(field);
       if (json.peek() === 'n') {
         json.skip();
         continue;
       }
-      if (info.union !== null) {
-        if (seen.has(info.union)) {
-          this.#refuse(at, `error parsing ${name}, oneof ${unionName(info.union)} is already set`);
+      if (field.partOf !== null) {
+        if (seen.has(field.partOf)) {
+          this.#refuse(at, `error parsing ${name}, oneof ${unionName(field.partOf)} is already set`);
         }
-        seen.add(info.union);
+        seen.add(field.partOf);
       }
-      const value = info.field.repeated ? this.#list(info.field, depth) : this.#single(info.field, depth);
-      if (value !== skip) message[info.field.name] = value;
+      const value = field.repeated ? this.#list(field, depth) : this.#single(field, depth);
+      if (value !== skip) message[field.name] = value;
     }
     return message;
   }

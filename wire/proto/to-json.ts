@@ -3,6 +3,7 @@
  * order, and default values are omitted. Bytes are base64, 64-bit integers are strings, and enums are names.
  */
 import protobuf from 'protobufjs';
+import { memoizedByObject } from '../../base/memoized.ts';
 import { protoNameOf } from './from-json.ts';
 
 type Message = Readonly<Record<string, unknown>>;
@@ -18,7 +19,6 @@ interface FieldWriter {
   readonly presence: boolean;
   readonly write: Write;
 }
-const known = new WeakMap<protobuf.Type, readonly FieldWriter[]>();
 
 function writerOf(field: protobuf.Field): Write {
   const { resolvedType } = field.resolve();
@@ -37,20 +37,15 @@ function writerOf(field: protobuf.Field): Write {
   return (value) => JSON.stringify(value);
 }
 
-function writersOf(type: protobuf.Type): readonly FieldWriter[] {
-  let writers = known.get(type);
-  if (writers === undefined) {
-    writers = type.fieldsArray.map((field) => ({
-      name: field.name,
-      label: `${JSON.stringify(protoNameOf(field))}:`,
-      repeated: field.repeated,
-      presence: field.partOf !== null || field.resolve().resolvedType instanceof protobuf.Type,
-      write: writerOf(field),
-    }));
-    known.set(type, writers);
-  }
-  return writers;
-}
+const writersOf = memoizedByObject((type: protobuf.Type): readonly FieldWriter[] =>
+  type.fieldsArray.map((field) => ({
+    name: field.name,
+    label: `${JSON.stringify(protoNameOf(field))}:`,
+    repeated: field.repeated,
+    presence: field.partOf !== null || field.resolve().resolvedType instanceof protobuf.Type,
+    write: writerOf(field),
+  })),
+);
 
 const isDefault = (value: unknown): boolean =>
   value === 0 || value === 0n || value === '' || value === false || (value instanceof Uint8Array && value.length === 0);
