@@ -1,8 +1,7 @@
-import { sleep } from '../../../base/clock.ts';
+import { pollUntil } from '../../../base/time/poll-until.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
-import { etcdError } from '../state-machine/errors.ts';
-import { idToHex } from '../options/member-ids.ts';
+import { noSink } from '../state-machine/apply-entry.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { MemberHash, HashRequest } from '../driver/ask-peer.ts';
 
@@ -16,7 +15,7 @@ const waitMsMax = 5000;
 const pollMs = 10;
 
 function fingerprint(): number {
-  const store = new MvccStore({ putRecord() {}, dropRecord() {}, putLease() {}, dropLease() {} });
+  const store = new MvccStore(noSink);
   store.put({ key: new Uint8Array([1, 2, 3]), value: new Uint8Array([4, 5]) });
   store.deleteRange({ key: new Uint8Array([1, 2, 3]) });
   return store.hash().hash;
@@ -33,14 +32,12 @@ export const hashScheme = fingerprint();
  * Throws if it has already compacted past the requested revision.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
-  const { stateMachine, clock, node, clusterId } = context;
-  if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');
-  const deadlineMs = clock.monotonicMs() + Math.min(request.waitMs, waitMsMax);
+  const { stateMachine, clock, node } = context;
   const behind = (): boolean => {
     const { revision, compactRevision, compactPending } = stateMachine.state.mvcc;
     return revision < request.revision || compactRevision < request.compactRevision || compactPending;
   };
-  while (behind() && !stateMachine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
+  await pollUntil(() => !behind() || stateMachine.stopped, Math.min(request.waitMs, waitMsMax), pollMs, { clock });
   // refuse, because `hash` would first finish the compaction's clean-up synchronously and block all other work
   if (stateMachine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
   const { mvcc } = stateMachine.state;
