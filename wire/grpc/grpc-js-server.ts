@@ -1,4 +1,5 @@
 import * as grpc from '@grpc/grpc-js';
+import { keepAliveLimitsOf } from './frames/keep-alive.ts';
 import { commonNameIn } from './common-name.ts';
 import { systemClock } from '../../base/clock.ts';
 import { PortMux } from './port-mux.ts';
@@ -154,12 +155,12 @@ function register(server: grpc.Server, method: Method): void {
 /** Serves `methods` on every URL. If it cannot listen on one of the URLs, it closes the others and rejects. */
 export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServer> {
   const maxRequestBytes = options.maxRequestBytes ?? 4 * 1024 * 1024;
-  const { maxConcurrentCalls = 0xffffffff, keepAliveMs = 0, keepAliveAnswerMs = 20_000 } = options.limits ?? {};
+  const { silenceMs, answerMs } = keepAliveLimitsOf(options.limits);
   const server = new grpc.Server({
     'grpc.max_receive_message_length': maxRequestBytes,
     'grpc.max_send_message_length': -1,
-    'grpc.max_concurrent_streams': maxConcurrentCalls,
-    ...(keepAliveMs > 0 && { 'grpc.keepalive_time_ms': keepAliveMs, 'grpc.keepalive_timeout_ms': keepAliveAnswerMs }),
+    'grpc.max_concurrent_streams': options.limits?.maxConcurrentCalls ?? 0xffffffff,
+    ...(silenceMs > 0 && { 'grpc.keepalive_time_ms': silenceMs, 'grpc.keepalive_timeout_ms': answerMs }),
     'grpc.so_reuseport': 0,
   });
   for (const method of options.methods) register(server, method);

@@ -13,13 +13,10 @@ import type { Call } from './call.ts';
 import { callHead, type CallHead } from './call-head.ts';
 import { concurrentCallsMax, headerListBytesMax, streamWindow } from './call-settings.ts';
 import { CallTable } from './calls.ts';
-import { KeepAlive, type KeepAliveLimits } from './keep-alive.ts';
+import { KeepAlive, type KeepAliveLimits, keepAliveLimitsOf } from './keep-alive.ts';
 
 /** The longest interval between checks that a connection's client is alive and reads its responses. */
 const checkIntervalMsMax = 2_000;
-/** The defaults of etcd's --grpc-keepalive-interval and -timeout. */
-const silenceMsDefault = 2 * 60 * 60 * 1000;
-const answerMsDefault = 20_000;
 
 /** How long a closing server waits for its buffered responses to be sent. */
 const lastBytesMs = 500;
@@ -49,8 +46,7 @@ class SocketServer implements GrpcServer {
   constructor(options: GrpcServerOptions) {
     const { methods, maxRequestBytes = defaultMaxRequestBytes, http = grpcOnly } = options;
     this.#limits = options.limits ?? {};
-    const { keepAliveMs: silenceMs = silenceMsDefault, keepAliveAnswerMs: answerMs = answerMsDefault } = this.#limits;
-    this.#keepAliveLimits = { silenceMs, answerMs };
+    this.#keepAliveLimits = keepAliveLimitsOf(this.#limits);
     this.#methods = new Map(methods.map((method) => [method.path, method]));
     this.#maxRequestBytes = maxRequestBytes;
     this.#http = http;

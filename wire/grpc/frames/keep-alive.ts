@@ -1,4 +1,5 @@
 import { systemClock } from '../../../base/clock.ts';
+import type { ConnectionLimits } from '../server.ts';
 
 interface Pinged {
   /** when the peer last sent anything, by the monotonic clock */
@@ -12,6 +13,12 @@ export interface KeepAliveLimits {
   /** how long to wait for the response to a ping; 0 for no limit */
   readonly answerMs: number;
 }
+
+/** The defaults are those of etcd's --grpc-keepalive-interval and -timeout. */
+export const keepAliveLimitsOf = (limits: ConnectionLimits = {}): KeepAliveLimits => ({
+  silenceMs: limits.keepAliveMs ?? 2 * 60 * 60 * 1000,
+  answerMs: limits.keepAliveAnswerMs ?? 20_000,
+});
 
 /** Checks whether a silent peer is still alive. */
 export class KeepAlive {
