@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FastifyInstance } from 'fastify';
-import { withoutBrackets } from '../../../base/net/host-port.ts';
+import { withoutBrackets, hostPort } from '../../../base/net/host-port.ts';
 import type { Log } from '../../../base/log.ts';
 import { type MemberPlatform, systemMemberPlatform } from '../member/member-platform.ts';
 import { openRaftNode, type RaftNodeHooks } from '../../../raft/runtime/node.ts';
@@ -75,7 +75,7 @@ export async function memberPlatformWithFaults(
   const points = new FaultPoints({ log });
   const server = await serveFaultPoints(points, address);
   const { address: host, port } = server.address() as AddressInfo;
-  log.warn({ address: `${host}:${port}` }, 'fault injection is enabled over HTTP; use this only for tests');
+  log.warn({ address: hostPort(host, port) }, 'fault injection is enabled over HTTP; use this only for tests');
   return {
     ...systemMemberPlatform,
     openRaft: (options) => openRaft(options, { faultPoint: points.reach }),
@@ -83,7 +83,7 @@ export async function memberPlatformWithFaults(
       systemMemberPlatform.serve({ ...options, methods: withHeldWatches(options.methods, points.reach) }),
     openBackend: async (dir, backendLog) => {
       const backend = await systemMemberPlatform.openBackend(dir, backendLog);
-      writeFileSync(join(dataDir(), addressFile), `${host}:${port}\n`);
+      writeFileSync(join(dataDir(), addressFile), `${hostPort(host, port)}\n`);
       return faultyBackend(backend, points.reach);
     },
   };
