@@ -1,4 +1,4 @@
-import type { Clock } from '../base/clock.ts';
+import { sleep, type Clock } from '../base/clock.ts';
 import { seenVersionHeader } from '../api/extensions/seen-header.ts';
 import { StatusError } from '../api/meta/status.ts';
 import type { Storages } from './objects/storages.ts';
@@ -112,7 +112,7 @@ export class ChangeGate {
       const caches = [...this.#storages.caches()];
       await Promise.all(caches.map((cache) => cache.waitFor(version, cachesCatchUpMs)));
       for (const cache of caches) cache.announceProgress();
-      await new Promise<void>((resolve) => this.#clock.after(watchersCatchUpMs, resolve));
+      await sleep(watchersCatchUpMs, this.#clock);
     }
     this.#restoredAt = Math.max(this.#restoredAt, version);
     this.#cancelOpening();

@@ -7,3 +7,5 @@ export function messageOf(error: unknown): string {
   if (error.message !== '' || !(error instanceof AggregateError)) return error.message;
   return error.errors.map(messageOf).join('; ');
 }
+
+export const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));

@@ -2,6 +2,7 @@
  * Answers /livez, /readyz, /healthz, /metrics/slis and paths such as /readyz/ping, with the same output as
  * k8s.io/apiserver's healthz.
  */
+import { asError } from '../../base/message-of.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
@@ -52,7 +53,7 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
     if (running !== undefined) await inTime(options, running); // most checks are synchronous
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error));
+    return asError(error);
   }
 }
 

@@ -1,3 +1,4 @@
+import { asError } from '../../base/message-of.ts';
 import type { Clock } from '../../base/clock.ts';
 import { randomId64 } from '../../base/random.ts';
 import type { ConfChange, LogIndex, Message, NodeId, RawNodeApi, Ready, SnapshotMeta } from '../core/types.ts';
@@ -298,7 +299,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     try {
       action();
     } catch (error) {
-      this.#fail(error instanceof Error ? error : new Error(String(error)));
+      this.#fail(asError(error));
     }
   }
 

@@ -132,7 +132,7 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/log/snapshot-store.ts',
-        find: "if (this.#fsync) await inDiskWords('fsync', temporary, () => handle!.sync());",
+        find: "if (this.#fsync) await withDiskError('fsync', temporary, () => handle!.sync());",
         replace: '',
       },
     ],

@@ -1,3 +1,4 @@
+import { asError } from '../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
 import { checkHistory } from '../../check/index.ts';
 import type { MemberState } from '../../check/history.ts';
@@ -164,8 +165,7 @@ class Run {
   }
 
   #unhandled(error: unknown): void {
-    const cause = error instanceof Error ? error : new Error(String(error));
-    this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
+    this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: asError(error) });
   }
 
   #checkHistory(): void {

@@ -1,3 +1,4 @@
+import { asError } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
 import { RaftInvariants } from '../../raft/core/testing/invariants.ts';
 import { EventQueue } from './event-queue.ts';
@@ -30,8 +31,7 @@ export class SeededSimulator implements Simulator {
   readonly tracing: boolean;
   readonly #clients = new Map<string, NetworkClient>();
   readonly #onUnhandled = (error: unknown): void => {
-    const asError = error instanceof Error ? error : new Error(String(error));
-    this.fail({ kind: 'unhandled', timeMs: this.nowMs, error: asError });
+    this.fail({ kind: 'unhandled', timeMs: this.nowMs, error: asError(error) });
   };
 
   constructor(options: SimulatorOptions) {

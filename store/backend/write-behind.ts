@@ -1,3 +1,4 @@
+import { asError } from '../../base/message-of.ts';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { latin1Of } from '../../base/text/latin1.ts';
@@ -271,7 +272,7 @@ export class WriteBehind {
 
   #fail(error: unknown): void {
     if (this.#failed) return;
-    const failed = error instanceof Error ? error : new Error(String(error));
+    const failed = asError(error);
     this.abandon(failed);
     this.#options.onFailed(failed);
   }

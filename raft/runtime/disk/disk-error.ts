@@ -24,7 +24,7 @@ export class DiskError extends Error {
 }
 
 /** Runs a file operation, and turns its error into a DiskError. */
-export async function inDiskWords<T>(operation: string, file: string, action: () => Promise<T>): Promise<T> {
+export async function withDiskError<T>(operation: string, file: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {

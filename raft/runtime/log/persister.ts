@@ -1,3 +1,4 @@
+import { asError } from '../../../base/message-of.ts';
 import type { LogIndex, Message, Ready, SnapshotMeta } from '../../core/types.ts';
 import type { Applier } from '../applier.ts';
 import type { LazyCommit } from '../lazy-commit.ts';
@@ -92,7 +93,7 @@ export class Persister {
       await recovered.wal.releaseTo(meta.index);
       await recovered.snapshots.prune(meta.index);
     } catch (error) {
-      this.#host.onFailed(error instanceof Error ? error : new Error(String(error)));
+      this.#host.onFailed(asError(error));
     }
   }
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
 import type { LogIndex, SnapshotMeta } from '../../core/types.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
-import { CorruptFileError, inDiskWords } from '../disk/disk-error.ts';
+import { CorruptFileError, withDiskError } from '../disk/disk-error.ts';
 import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import { syncDir, hex16 } from '../wal/segment-files.ts';
 
@@ -38,7 +38,7 @@ export class SnapshotStore {
   }
 
   static async open(dir: string, fsync: boolean, log: Log, disk: Disk = systemDisk): Promise<SnapshotStore> {
-    await inDiskWords('opening', dir, async () => {
+    await withDiskError('opening', dir, async () => {
       await disk.mkdir(dir);
       for (const name of await disk.readdir(dir)) if (name.endsWith('.tmp')) await disk.unlink(join(dir, name));
     });
@@ -60,12 +60,12 @@ export class SnapshotStore {
     const temporary = `${file}.${++this.#writers}.tmp`;
     let handle: DiskFile | undefined;
     try {
-      handle = await inDiskWords('creation', temporary, () => this.#disk.open(temporary, 'w'));
+      handle = await withDiskError('creation', temporary, () => this.#disk.open(temporary, 'w'));
       await writeImage(handle, temporary, meta, chunks);
-      if (this.#fsync) await inDiskWords('fsync', temporary, () => handle!.sync());
+      if (this.#fsync) await withDiskError('fsync', temporary, () => handle!.sync());
       await handle.close();
       handle = undefined;
-      await inDiskWords('rename', file, () => this.#disk.rename(temporary, file));
+      await withDiskError('rename', file, () => this.#disk.rename(temporary, file));
       this.#stored.add(meta.index);
       if (this.#fsync) await syncDir(this.#disk, this.#dir);
     } catch (error) {
@@ -77,7 +77,7 @@ export class SnapshotStore {
   }
 
   async indexes(): Promise<LogIndex[]> {
-    const names = await inDiskWords('listing', this.#dir, () => this.#disk.readdir(this.#dir));
+    const names = await withDiskError('listing', this.#dir, () => this.#disk.readdir(this.#dir));
     const indexes = names.flatMap((name) =>
       /^[0-9a-f]{16}\.snap$/.test(name) ? [parseInt(name.slice(0, 16), 16)] : [],
     );
@@ -110,7 +110,7 @@ async function writeImage(
   meta: SnapshotMeta,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const write = (bytes: Uint8Array): Promise<void> => inDiskWords('write', file, () => handle.appendFile(bytes));
+  const write = (bytes: Uint8Array): Promise<void> => withDiskError('write', file, () => handle.appendFile(bytes));
   const json = Buffer.from(JSON.stringify(meta));
   const prefix = Buffer.alloc(prefixBytes);
   magic.copy(prefix);
@@ -141,7 +141,9 @@ function u32(value: number): Buffer {
 async function readAt(handle: DiskFile, file: string, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(length);
   for (let have = 0; have < length;) {
-    const { bytesRead } = await inDiskWords('read', file, () => handle.read(bytes, have, length - have, offset + have));
+    const { bytesRead } = await withDiskError('read', file, () =>
+      handle.read(bytes, have, length - have, offset + have),
+    );
     if (bytesRead === 0) throw new CorruptFileError(file, offset + have, 'the snapshot is cut off');
     have += bytesRead;
   }
@@ -149,7 +151,7 @@ async function readAt(handle: DiskFile, file: string, offset: number, length: nu
 }
 
 async function readImage(disk: Disk, file: string): Promise<{ meta: SnapshotMeta; chunks: AsyncIterable<Uint8Array> }> {
-  const handle = await inDiskWords('opening', file, () => disk.open(file, 'r'));
+  const handle = await withDiskError('opening', file, () => disk.open(file, 'r'));
   try {
     const { meta, start } = await readMeta(handle, file);
     // each iteration reads the file anew
@@ -181,7 +183,7 @@ async function readMeta(handle: DiskFile, file: string): Promise<{ meta: Snapsho
 }
 
 async function* readChunks(disk: Disk, file: string, start: number): AsyncGenerator<Uint8Array, void, undefined> {
-  const handle = await inDiskWords('opening', file, () => disk.open(file, 'r'));
+  const handle = await withDiskError('opening', file, () => disk.open(file, 'r'));
   try {
     let offset = start;
     let crc = 0;

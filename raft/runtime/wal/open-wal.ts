@@ -3,7 +3,7 @@ import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
 import type { HardState } from '../../core/types.ts';
-import { CorruptFileError, WrongDataDirError, inDiskWords } from '../disk/disk-error.ts';
+import { CorruptFileError, WrongDataDirError, withDiskError } from '../disk/disk-error.ts';
 import { systemDisk, type Disk, type DiskFile } from '../disk/disk.ts';
 import type { ReachFaultPoint } from '../fault-point.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';
@@ -44,7 +44,7 @@ export interface OpenedWal {
 /** Opens the log or makes a new one; throws CorruptFileError, WrongDataDirError or DiskError. */
 export async function openWal(options: OpenWalOptions): Promise<OpenedWal> {
   const { dir, fsync, disk = systemDisk } = options;
-  const segments = await inDiskWords('opening', dir, async () => {
+  const segments = await withDiskError('opening', dir, async () => {
     await disk.mkdir(dir);
     return listSegments(disk, dir);
   });
@@ -91,7 +91,7 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
     if (segment.sequence !== expected) {
       throw new CorruptFileError(segment.file, 0, `the segment before it, number ${expected}, is missing`);
     }
-    const bytes = await inDiskWords('read', segment.file, () => disk.readFile(segment.file));
+    const bytes = await withDiskError('read', segment.file, () => disk.readFile(segment.file));
     ({ salt } = checkedHeader(segment, bytes));
     const isLast = i === segments.length - 1;
     let unsyncedFrom = 0;
@@ -117,7 +117,7 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
 }
 
 const truncateTail = (disk: Disk, file: string, size: number): Promise<void> =>
-  inDiskWords('truncation', file, async () => {
+  withDiskError('truncation', file, async () => {
     const handle = await disk.open(file, 'r+');
     try {
       await handle.truncate(size);
@@ -136,7 +136,7 @@ async function reopen(
   { salt, size, unsynced }: { salt: number; size: number; unsynced: Buffer },
 ): Promise<Wal> {
   const { file } = segments.at(-1)!;
-  const handle = await inDiskWords('opening', file, () => disk.open(file, 'r+'));
+  const handle = await withDiskError('opening', file, () => disk.open(file, 'r+'));
   if (options.fsync) {
     await makeDurable(disk, options.dir, file, handle, unsynced, size).catch(async (error: unknown) => {
       await handle.close().catch(() => {});
@@ -165,7 +165,7 @@ async function makeDurable(
   unsynced: Buffer,
   size: number,
 ): Promise<void> {
-  await inDiskWords('fsync', file, async () => {
+  await withDiskError('fsync', file, async () => {
     for (let at = 0; at < unsynced.length;) {
       at += await handle.write(unsynced.subarray(at), size - unsynced.length + at);
     }

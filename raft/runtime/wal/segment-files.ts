@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { LogIndex } from '../../core/types.ts';
-import { DiskError, inDiskWords } from '../disk/disk-error.ts';
+import { DiskError, withDiskError } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 
 /**
@@ -31,7 +31,7 @@ export async function listSegments(disk: Disk, dir: string): Promise<SegmentName
 }
 
 /** Fsyncs `dir`, so that the creation, renaming and deletion of its files survive a crash. */
-export const syncDir = (disk: Disk, dir: string): Promise<void> => inDiskWords('fsync', dir, () => disk.syncDir(dir));
+export const syncDir = (disk: Disk, dir: string): Promise<void> => withDiskError('fsync', dir, () => disk.syncDir(dir));
 
 /** Writes `content` to a temporary file, and renames it to `file` once it is durable. Returns the open file. */
 export async function createDurably(

@@ -3,7 +3,7 @@ import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Random } from '../../../base/random.ts';
 import { totalBytes } from '../../core/entry.ts';
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
-import { DiskError, inDiskWords } from '../disk/disk-error.ts';
+import { DiskError, withDiskError } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import type { ReachFaultPoint } from '../fault-point.ts';
 import { writeEntries, writeHardState, writeJson, type SnapshotMark, type WalMetadata } from './payload.ts';
@@ -149,7 +149,7 @@ export class Wal {
     let removed = false;
     while (this.#segments.length > 1 && this.#segments[1]!.firstIndex <= index + 1) {
       const { file } = this.#segments.shift()!;
-      await inDiskWords('removal', file, () => this.#options.disk.unlink(file));
+      await withDiskError('removal', file, () => this.#options.disk.unlink(file));
       this.#olderBytes -= this.#sizes.get(file) ?? 0;
       this.#sizes.delete(file);
       removed = true;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '../../../base/version.ts';
 import { writeWhole } from '../../../base/files/write-whole.ts';
-import { inDiskWords } from '../../../raft/runtime/disk/disk-error.ts';
+import { withDiskError } from '../../../raft/runtime/disk/disk-error.ts';
 import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
 
 /**
@@ -70,7 +70,7 @@ export async function stampDataVersion(dataDir: string): Promise<void> {
   const text = `${JSON.stringify(current)}\n`;
   const file = dataVersionFile(dataDir);
   if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
-  await inDiskWords('writing', file, async () => {
+  await withDiskError('writing', file, async () => {
     await makeFolder(dataDir, 0o700);
     await writeWhole(file, text);
   });

@@ -1,3 +1,4 @@
+import { asError } from '../../../base/message-of.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
@@ -207,7 +208,7 @@ export class StoreStateMachine implements StateMachine {
     try {
       return change();
     } catch (error) {
-      this.#writer.abandon(error instanceof Error ? error : new Error(String(error)));
+      this.#writer.abandon(asError(error));
       throw error;
     }
   }
