@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../base/clock.ts';
 import { createLog, silentLog } from '../base/log.ts';
+import { pollUntil } from '../base/time/poll-until.ts';
 import { createKubeClient } from '../client/kube-client.ts';
 import { RestClient } from '../client/rest-client.ts';
 import type { KubeClient } from '../client/types.ts';
@@ -62,14 +62,9 @@ export async function startTestServer(
     await server.stop(200);
     for (const folder of folders) rmSync(folder, { recursive: true, force: true });
   };
-  if (waitReady) {
-    const endMs = systemClock.monotonicMs() + timeoutMs;
-    while ((await admin.request('GET', '/readyz')).status !== 200) {
-      if (systemClock.monotonicMs() > endMs)
-        throw new Error(`not ready: ${(await admin.request('GET', '/readyz?verbose')).text}`);
-      await sleep(25);
-    }
-  }
+  const isReady = async (): Promise<boolean> => (await admin.request('GET', '/readyz')).status === 200;
+  if (waitReady && !(await pollUntil(isReady, timeoutMs, 25)))
+    throw new Error(`not ready: ${(await admin.request('GET', '/readyz?verbose')).text}`);
   return {
     server,
     url,

@@ -41,8 +41,8 @@ export async function execute(
     cwd: options.cwd ?? root,
     killSignal: 'SIGKILL',
   });
-  if (options.input !== undefined) promise.child.stdin?.end(options.input);
-  else promise.child.stdin?.end();
+  promise.child.stdin?.on('error', () => {}); // the command may end before it reads its input
+  promise.child.stdin?.end(options.input);
   try {
     const { stdout, stderr } = await promise;
     return { code: 0, stdout, stderr };
@@ -55,6 +55,13 @@ export async function execute(
       stderr: `${failure.stderr ?? String(error)}${why}`,
     };
   }
+}
+
+/** Returns the standard output of a command. If it fails, throws an error that starts with `command`. */
+export async function stdoutOf(command: string, running: Promise<Outcome>): Promise<string> {
+  const { code, stdout, stderr } = await running;
+  if (code !== 0) throw new Error(`${command}: ${stderr}${stdout}`);
+  return stdout;
 }
 
 /** True if the program is already built. The test runner builds it once for all test files. */
@@ -168,10 +175,8 @@ class Cluster implements LocalCluster {
     });
   }
 
-  async kubectl(args: readonly string[], options: KubectlOptions = {}): Promise<string> {
-    const outcome = await this.tryKubectl(args, options);
-    if (outcome.code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${outcome.stderr}${outcome.stdout}`);
-    return outcome.stdout;
+  kubectl(args: readonly string[], options?: KubectlOptions): Promise<string> {
+    return stdoutOf(`kubectl ${args.join(' ')}`, this.tryKubectl(args, options));
   }
 
   async destroy(): Promise<void> {
