@@ -1,6 +1,4 @@
 /** Checks that real etcd can restore our backups, and we can restore etcd's. Uses the same commands as a user. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -12,18 +10,17 @@ import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { contentOf, fill } from '../../store/etcd/testing/test-content.ts';
-import { execute, kuorum } from '../../testing/local-cluster.ts';
+import { kuorum, stdoutOf } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { etcdReleases } from '../testing/upstream/real-etcd.ts';
+import { etcdctlWith } from '../testing/etcdctl.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-async function succeed(outcome: Promise<{ code: number; stdout: string; stderr: string }>): Promise<string> {
-  const { code, stdout, stderr } = await outcome;
-  if (code !== 0) throw new Error(stderr);
-  return stdout;
-}
+const run = (program: string, ...args: string[]): Promise<string> => etcdctlWith(program).ok(...args);
+const kuorumOk = (args: readonly string[]): Promise<string> => stdoutOf(`kuorum ${args.join(' ')}`, kuorum(args));
 
 /** Checks that alice may read keys with the prefix a/, and that root may read everything. */
 async function checkPermissions(t: Test, url: string): Promise<void> {
@@ -39,22 +36,19 @@ async function checkPermissions(t: Test, url: string): Promise<void> {
 
 for (const release of etcdReleases) {
   void t.test(`a backup moves from Kuorum to ${release.name} and back`, { skip: release.skip }, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
-    t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = temporaryFolder(t);
     const cluster = await TestCluster.start(3);
     t.teardown(() => cluster.stop());
     const client = new TestClient(cluster.clientUrl(1));
     t.teardown(() => client.close());
     await fill(client);
     const before = await contentOf(client);
-    const env = { ETCDCTL_API: '3' };
-    const run = (program: string, ...args: string[]): Promise<string> => succeed(execute(program, args, { env }));
 
     const ours = join(directory, 'ours.db');
     await run(release.etcdctl, `--endpoints=${new URL(cluster.clientUrl(1)).host}`, 'snapshot', 'save', ours);
     type Status = BackupStatus;
     const theirStatus = JSON.parse(await run(release.offline, 'snapshot', 'status', ours, '-w', 'json')) as Status;
-    const ourStatus = JSON.parse(await succeed(kuorum(['snapshot', 'status', ours, '-w', 'json']))) as Status;
+    const ourStatus = JSON.parse(await kuorumOk(['snapshot', 'status', ours, '-w', 'json'])) as Status;
     // do not compare totalKey, because in etcd 3.4 it includes the keys of all buckets
     const { hash, revision, totalSize } = theirStatus;
     t.match(ourStatus, { hash, revision, totalSize });
@@ -74,9 +68,9 @@ for (const release of etcdReleases) {
     await other.call('KV/DeleteRange', { key: bytes('k2') }); // revision 29
     const after = await contentOf(other);
     const back = join(directory, 'theirs.db');
-    await succeed(kuorum(['snapshot', 'save', back, '--endpoints', etcd.urls[0]!]));
+    await kuorumOk(['snapshot', 'save', back, '--endpoints', etcd.urls[0]!]);
     const own = join(directory, 'kuorum');
-    await succeed(kuorum(['snapshot', 'restore', back, `--data-dir=${own}`, ...place]));
+    await kuorumOk(['snapshot', 'restore', back, `--data-dir=${own}`, ...place]);
     await etcd.stop();
     const listenClientUrls = [`http://127.0.0.1:${await freePort()}`];
     const member = await startEtcdMember({
@@ -95,8 +89,7 @@ for (const release of etcdReleases) {
   });
 
   void t.test(`users and roles move to ${release.name} and back`, { skip: release.skip }, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
-    t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = temporaryFolder(t);
     const cluster = await TestCluster.start(1);
     t.teardown(() => cluster.stop());
     const client = new TestClient(cluster.clientUrl(0));
@@ -108,8 +101,6 @@ for (const release of etcdReleases) {
     await checkPermissions(t, cluster.clientUrl(0));
 
     const ours = join(directory, 'ours.db');
-    const run = (program: string, ...args: string[]): Promise<string> =>
-      succeed(execute(program, args, { env: { ETCDCTL_API: '3' } }));
     const endpoint = `--endpoints=${new URL(cluster.clientUrl(0)).host}`;
     await t.rejects(run(release.etcdctl, endpoint, 'snapshot', 'save', ours), /user name is empty/);
     await run(release.etcdctl, endpoint, '--user=root:rootpw', 'snapshot', 'save', ours);
@@ -126,8 +117,8 @@ for (const release of etcdReleases) {
     const theirs = join(directory, 'theirs.db');
     const save = ['snapshot', 'save', theirs, '--endpoints', etcd.urls[0]!];
     t.match(await kuorum(save), { code: 1, stderr: /user name is empty/ });
-    await succeed(kuorum([...save, '--user', 'root:rootpw']));
-    await succeed(kuorum(['snapshot', 'restore', theirs, `--data-dir=${join(directory, 'kuorum')}`, ...place]));
+    await kuorumOk([...save, '--user', 'root:rootpw']);
+    await kuorumOk(['snapshot', 'restore', theirs, `--data-dir=${join(directory, 'kuorum')}`, ...place]);
     await etcd.stop();
     const url = `http://127.0.0.1:${await freePort()}`;
     const member = await startEtcdMember({
@@ -147,8 +138,7 @@ for (const release of etcdReleases) {
     `restoring a backup of a compacted ${release.name} keeps the revision, even if no keys are left`,
     { skip: release.skip },
     async (t) => {
-      const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
-      t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+      const directory = temporaryFolder(t);
       const peerUrl = `http://127.0.0.1:${await freePort()}`;
       const etcd = await startEtcd({
         program: release.etcd,
@@ -167,9 +157,9 @@ for (const release of etcdReleases) {
       for (const [name, act, revision] of cases) {
         await act();
         const file = join(directory, `${name}.db`);
-        await succeed(kuorum(['snapshot', 'save', file, '--endpoints', etcd.urls[0]!]));
+        await kuorumOk(['snapshot', 'save', file, '--endpoints', etcd.urls[0]!]);
         const dataDir = join(directory, name);
-        const said = await succeed(kuorum(['snapshot', 'restore', file, '--data-dir', dataDir]));
+        const said = await kuorumOk(['snapshot', 'restore', file, '--data-dir', dataDir]);
         t.match(said, new RegExp(`revision ${revision},`));
         const url = `http://127.0.0.1:${await freePort()}`;
         const own = ['http://localhost:2380'];

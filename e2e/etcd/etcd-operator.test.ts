@@ -1,9 +1,9 @@
 /** `kuorum etcd` as an administrator uses it: certificate rotation, and etcdctl's commands for the whole cluster. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
+import type { Test } from 'tap';
 import { readSettings } from '../../cli/etcd/read-settings.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
@@ -12,18 +12,19 @@ import { execute, freePortBlock, kuorum, type Outcome } from '../../testing/loca
 import { LoggedProcess } from '../../testing/logged-process.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
+import { etcdctlWith } from '../testing/etcdctl.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
-type Teardown = { teardown(fn: () => unknown): unknown };
 
 /** the installed etcdctl binaries, one per minor version */
 const programs = ['etcdctl', 'etcdctl-3.6', 'etcdctl-3.7'].flatMap((name) => findPeer(name) ?? []);
 const skip = skipUnlessInstalled('etcdctl');
 
 class Folder {
-  readonly path = mkdtempSync(join(tmpdir(), 'kuorum-operator-'));
-  constructor(t: Teardown) {
-    t.teardown(() => rmSync(this.path, { recursive: true, force: true }));
+  readonly path: string;
+  constructor(t: Test) {
+    this.path = temporaryFolder(t);
   }
   at(name: string): string {
     return join(this.path, name);
@@ -38,11 +39,6 @@ class Folder {
   }
 }
 
-const runner =
-  (env: Record<string, string>) =>
-  (program: string, ...args: string[]): Promise<Outcome> =>
-    execute(program, args, { env: { ETCDCTL_API: '3', ...env } });
-
 void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { skip }, async (t) => {
   const cluster = await startEtcd({ program: 'kuorum', count: 3 });
   t.teardown(() => cluster.stop());
@@ -53,14 +49,9 @@ void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { ski
       );
       continue;
     }
-    const run = runner({ ETCDCTL_ENDPOINTS: cluster.urls.join(',') });
-    const says = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await run(program, ...args);
-      if (code !== 0) throw new Error(`${program} ${args.join(' ')}: ${stderr}`);
-      return stdout;
-    };
+    const { run, ok: says } = etcdctlWith(program, { ETCDCTL_ENDPOINTS: cluster.urls.join(',') });
     const bothOf = async (...args: string[]): Promise<string> => {
-      const { stdout, stderr } = await run(program, ...args);
+      const { stdout, stderr } = await run(args);
       return `${stdout}${stderr}`;
     };
     t.comment(program);
@@ -72,13 +63,13 @@ void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { ski
     t.match(await says('endpoint', 'status', '--cluster', '-w', 'table'), /ENDPOINT[^]*(?:http:\/\/127[^]*){3}/);
     t.match(await says('compaction', String(header.revision), '--physical'), /compacted revision/);
     await eventually('the hashes are equal', async () => {
-      const lines = (await says('endpoint', 'hashkv', '--cluster')).trim().split('\n');
+      const lines = (await says('endpoint', 'hashkv', '--cluster')).split('\n');
       const hashes = lines.map((line) => line.split(',')[1]?.trim());
       return lines.length === 3 && new Set(hashes).size === 1;
     });
     t.match(await bothOf('defrag', '--cluster'), /(?:Finished defragmenting etcd member[^]*){3}/);
-    t.equal((await says('alarm', 'list')).trim(), '');
-    t.equal((await says('alarm', 'disarm')).trim(), '');
+    t.equal(await says('alarm', 'list'), '');
+    t.equal(await says('alarm', 'disarm'), '');
     const [first] = JSON.parse(await says('endpoint', 'status', '-w', 'json')) as {
       Status: { dbSize: number; dbSizeInUse?: number };
     }[];
@@ -122,12 +113,12 @@ void t.test('a running cluster reloads certificates, including those of a new CA
   const cluster = await startEtcd({ program: 'kuorum', count: 3, tls });
   t.teardown(() => cluster.stop());
   const run = (name: string, ...args: string[]): Promise<Outcome> =>
-    runner({
+    etcdctlWith(programs[0]!, {
       ETCDCTL_ENDPOINTS: cluster.urls[0]!,
       ETCDCTL_CACERT: folder.write('trust.crt', `${old.cert}\n${next.cert}`),
       ETCDCTL_CERT: folder.at(`${name}.crt`),
       ETCDCTL_KEY: folder.at(`${name}.key`),
-    })(programs[0]!, '--dial-timeout=2s', '--command-timeout=4s', ...args);
+    }).run(['--dial-timeout=2s', '--command-timeout=4s', ...args]);
   // retry, because on a busy machine there may be no leader yet
   const succeeds = (what: string, ...args: readonly [string, ...string[]]): Promise<void> =>
     eventually(what, async () => (await run(...args)).code === 0);
@@ -242,13 +233,9 @@ client-transport-security:
       t.teardown(member.stop);
       return member;
     };
+    const insecure = ['--insecure-skip-tls-verify', '--insecure-transport=false'];
     const etcdctl = (...args: string[]): Promise<Outcome> =>
-      runner({ ETCDCTL_ENDPOINTS: client })(
-        programs[0]!,
-        '--insecure-skip-tls-verify',
-        '--insecure-transport=false',
-        ...args,
-      );
+      etcdctlWith(programs[0]!, { ETCDCTL_ENDPOINTS: client }).run([...insecure, ...args]);
     const first = run();
     await eventually('the member accepts a put', async () => (await etcdctl('put', 'k', 'kept')).code === 0);
     t.match((await etcdctl('member', 'list')).stdout, /, started, filed, http:/);

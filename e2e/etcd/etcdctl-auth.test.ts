@@ -1,6 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -9,6 +8,7 @@ import { TestCa } from '../../testing/certificates.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { execute, type Outcome } from '../../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -172,8 +172,7 @@ void t.test(
   'etcdctl authenticates with JWTs and with the common name of a certificate',
   { skip: skipUnlessInstalled('etcdctl') },
   async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-auth-'));
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const file = (name: string, content: string): string => {
       writeFileSync(join(folder, name), content);
       return join(folder, name);

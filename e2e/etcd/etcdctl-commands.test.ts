@@ -2,60 +2,28 @@
  * Tests etcdctl's long-running and multi-member commands against three Kuorum members. For simple commands,
  * parity/etcdctl.test.ts compares the output with etcd's word for word.
  */
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { etcdctlTimeouts, execute } from '../../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer } from '../../testing/peers.ts';
-import { within } from '../../testing/within.ts';
+import { etcdctlWith } from '../testing/etcdctl.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
 const tarHeadBytes = 512;
 
-/** A long-running etcdctl process, with its output and its exit. */
-class Running {
-  output = '';
-  readonly ended: Promise<number | null>;
-  readonly #child: ReturnType<typeof spawn>;
-
-  constructor(program: string, args: readonly string[], env: Readonly<Record<string, string>>, input?: string) {
-    this.#child = spawn(program, args, {
-      env: { ...process.env, ...etcdctlTimeouts, ...env },
-      stdio: ['pipe', 'pipe', 'pipe'],
-    });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (text: string) => (this.output += text));
-    }
-    if (input !== undefined) this.#child.stdin?.write(input);
-    this.ended = new Promise((resolve) => this.#child.once('close', resolve));
-  }
-
-  prints(what: RegExp): Promise<void> {
-    return eventually(`${what} in: ${this.output}`, () => what.test(this.output), timeoutMs);
-  }
-
-  stop(): Promise<number | null> {
-    this.#child.kill('SIGINT');
-    return within(this.ended, 'etcdctl ends when it is told to');
-  }
-}
-
 async function commands(t: Test, program: string): Promise<void> {
   const store = await startEtcd({ program: 'kuorum', count: 3 });
   t.teardown(() => store.stop());
   const hosts = store.urls.map((url) => new URL(url).host);
-  const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: hosts.join(',') };
-  const etcdctl = async (text: string, input?: string): Promise<string> => {
-    const { code, stdout, stderr } = await execute(program, text.split(' '), {
-      env,
-      ...(input !== undefined && { input }),
-    });
+  const at = (endpoints = '') => etcdctlWith(program, { ETCDCTL_ENDPOINTS: endpoints });
+  const all = at(hosts.join(','));
+  const etcdctl = async (text: string): Promise<string> => {
+    const { code, stdout, stderr } = await all.run(text.split(' '));
     if (code !== 0) throw new Error(`etcdctl ${text}: ${stderr}`);
     return `${stdout}${stderr}`
       .split('\n')
@@ -63,63 +31,67 @@ async function commands(t: Test, program: string): Promise<void> {
       .join('\n')
       .trim();
   };
-  const runInBackground = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
+  const runInBackground = (text: string, input?: string) => all.start(text.split(' '), input);
   // wait for a leader: until a member knows one, it refuses watches that require a leader
-  const isHealthy = async (): Promise<boolean> => (await execute(program, ['endpoint', 'health'], { env })).code === 0;
+  const isHealthy = async (): Promise<boolean> => (await all.run(['endpoint', 'health'])).code === 0;
   await eventually('all members know a leader', isHealthy, timeoutMs);
 
   await t.test('watch: interactive, with a command for each event', async (t) => {
     const { revision } = (JSON.parse(await etcdctl('put begin 1 -w json')) as { header: { revision: number } }).header;
     const from = `--rev=${revision + 1}`;
     const interactive = runInBackground('watch -i', `watch ${from} w1\nwatch ${from} --prev-kv w2 w3\nprogress\n`);
-    const executing = new Running(
-      program,
-      ['watch', 'w1', from, '--', 'sh', '-c', 'echo saw $ETCD_WATCH_KEY $ETCD_WATCH_EVENT_TYPE'],
-      env,
-    );
+    const executing = all.start([
+      'watch',
+      'w1',
+      from,
+      '--',
+      'sh',
+      '-c',
+      'echo saw $ETCD_WATCH_KEY $ETCD_WATCH_EVENT_TYPE',
+    ]);
     await etcdctl('put w1 a');
     await etcdctl('put w2 b');
     await etcdctl('put w2 c');
-    await interactive.prints(/PUT\n+w1\na\n/);
-    await interactive.prints(/PUT\n+w2\nb\nw2\nc\n/);
-    await executing.prints(/saw "?w1"? "?PUT"?/);
-    await interactive.stop();
-    await executing.stop();
+    await interactive.printed(/PUT\n+w1\na\n/);
+    await interactive.printed(/PUT\n+w2\nb\nw2\nc\n/);
+    await executing.printed(/saw "?w1"? "?PUT"?/);
+    await interactive.exit('SIGINT');
+    await executing.exit('SIGINT');
     t.pass();
   });
 
   await t.test('lock runs a command under the lock, and a second client waits for the first', async (t) => {
     t.match(await etcdctl('lock gate echo held'), /held/);
     const first = runInBackground('lock gate');
-    await first.prints(/^gate\/[0-9a-f]+\n/m);
+    await first.printed(/^gate\/[0-9a-f]+\n/m);
     const second = runInBackground('lock gate');
     await eventually(
       'the second client is waiting',
       async () => (await etcdctl('get --prefix gate/ --keys-only')).match(/gate\//g)?.length === 2,
       timeoutMs,
     );
-    t.notMatch(second.output, /^gate\//m);
-    await first.stop();
-    await second.prints(/^gate\/[0-9a-f]+\n/m);
-    await second.stop();
+    t.notMatch(second.log(), /^gate\//m);
+    await first.exit('SIGINT');
+    await second.printed(/^gate\/[0-9a-f]+\n/m);
+    await second.exit('SIGINT');
   });
 
   await t.test('elect: listeners see the leader and its successor', async (t) => {
     const listener = runInBackground('elect --listen crown');
     const first = runInBackground('elect crown one');
-    await first.prints(/^crown\/[0-9a-f]+\none\n/m);
-    await listener.prints(/one\n/);
+    await first.printed(/^crown\/[0-9a-f]+\none\n/m);
+    await listener.printed(/one\n/);
     const second = runInBackground('elect crown two');
     await eventually(
       'the second client is waiting',
       async () => (await etcdctl('get --prefix crown/ --keys-only')).match(/crown\//g)?.length === 2,
       timeoutMs,
     );
-    await first.stop();
-    await second.prints(/two\n/);
-    await listener.prints(/two\n/);
-    await second.stop();
-    await listener.stop();
+    await first.exit('SIGINT');
+    await second.printed(/two\n/);
+    await listener.printed(/two\n/);
+    await second.exit('SIGINT');
+    await listener.exit('SIGINT');
     t.pass();
   });
 
@@ -127,11 +99,11 @@ async function commands(t: Test, program: string): Promise<void> {
     const id = /lease ([0-9a-f]+) granted/.exec(await etcdctl('lease grant 12'))?.[1] ?? '';
     await etcdctl(`put leased 1 --lease=${id}`);
     const keeping = runInBackground(`lease keep-alive ${id}`);
-    await keeping.prints(/(keepalived with TTL\(12\)[^]*){2}/);
+    await keeping.printed(/(keepalived with TTL\(12\)[^]*){2}/);
     t.match(await etcdctl(`lease timetolive ${id} --keys`), /attached keys\(\[leased\]\)/);
     await etcdctl(`lease revoke ${id}`);
-    await keeping.prints(/expired or revoked/);
-    t.equal(await within(keeping.ended, 'keep-alive exits'), 0);
+    await keeping.printed(/expired or revoked/);
+    t.equal(await keeping.exit(), 0);
   });
 
   await t.test('endpoint health, status and hashkv of all members; move-leader', async (t) => {
@@ -152,9 +124,7 @@ async function commands(t: Test, program: string): Promise<void> {
       const before = await statuses();
       const leader = before.find(({ Status }) => Status.leader === Status.header.member_id);
       const other = before.find(({ Status }) => Status.leader !== Status.header.member_id)?.Status.header.member_id;
-      const { code, stdout } = await execute(program, ['move-leader', BigInt(other ?? 0).toString(16)], {
-        env: { ...env, ETCDCTL_ENDPOINTS: leader?.Endpoint ?? '' },
-      });
+      const { code, stdout } = await at(leader?.Endpoint).run(['move-leader', BigInt(other ?? 0).toString(16)]);
       if (code !== 0 || !/Leadership transferred from [0-9a-f]+ to /.test(stdout)) return false;
       const follow = async (): Promise<boolean> => (await statuses()).every(({ Status }) => Status.leader === other);
       return eventually('all members follow the new leader', follow, 5000).then(
@@ -175,37 +145,33 @@ async function commands(t: Test, program: string): Promise<void> {
     const copying = runInBackground(
       `make-mirror --prefix=m/ --dest-prefix=copy/ --no-dest-prefix=false ${new URL(mirror.urls[0] ?? '').host}`,
     );
-    const there = { ...env, ETCDCTL_ENDPOINTS: new URL(mirror.urls[0] ?? '').host };
+    const there = at(new URL(mirror.urls[0] ?? '').host);
     const copied = async (key: string): Promise<string> =>
-      (await execute(program, ['get', '--print-value-only', key], { env: there })).stdout.trim();
+      (await there.run(['get', '--print-value-only', key])).stdout.trim();
     await eventually('the existing key is copied', async () => (await copied('copy/1')) === 'one', timeoutMs);
     await etcdctl('put m/2 two');
     await eventually('a later write is copied', async () => (await copied('copy/2')) === 'two', timeoutMs);
-    await copying.stop();
+    await copying.exit('SIGINT');
     t.pass();
   });
 
   await t.test('snapshot save', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-ctl-'));
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const file = join(folder, 'db');
-    const saved = await execute(program, ['snapshot', 'save', file], {
-      env: { ...env, ETCDCTL_ENDPOINTS: hosts[0] ?? '' },
-    });
+    const saved = await at(hosts[0]).run(['snapshot', 'save', file]);
     t.match(saved, { code: 0, stdout: /Snapshot saved at/ });
     t.equal(statSync(file).size % tarHeadBytes, 32, 'whole blocks plus a 32-byte checksum');
   });
 
   await t.test('member add, list and remove', async (t) => {
     // always ask the same member, because another one may learn of a change a moment later
-    const asked = { ...env, ETCDCTL_ENDPOINTS: hosts[0] ?? '' };
-    const member = async (text: string): Promise<string> =>
-      (await execute(program, ['member', ...text.split(' ')], { env: asked })).stdout;
+    const asked = at(hosts[0]);
+    const member = async (text: string): Promise<string> => (await asked.run(['member', ...text.split(' ')])).stdout;
     const add = 'member add m4 --learner --peer-urls=http://127.0.0.1:9';
     let added = '';
     // retry: as in etcd, adding a member fails until the existing members have been connected for five seconds
     const isAdded = async (): Promise<boolean> => {
-      const { code, stdout } = await execute(program, add.split(' '), { env: asked });
+      const { code, stdout } = await asked.run(add.split(' '));
       added = stdout;
       return code === 0;
     };
@@ -213,7 +179,7 @@ async function commands(t: Test, program: string): Promise<void> {
     const id = /Member +([0-9a-f]+) added/.exec(added)?.[1] ?? '';
     t.match(await member('list'), new RegExp(`${id}, unstarted, , http://127.0.0.1:9, , true`));
     t.match(await member(`update ${id} --peer-urls=http://127.0.0.1:10`), /updated in cluster/);
-    t.match(await execute(program, ['member', 'promote', id], { env: asked }), {
+    t.match(await asked.run(['member', 'promote', id]), {
       code: 1,
       stderr: /learner member which is in sync with leader/,
     });

@@ -1,23 +1,19 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
-import { execute, freePortBlock, type Outcome } from '../../testing/local-cluster.ts';
+import { freePortBlock, type Outcome } from '../../testing/local-cluster.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
+import { etcdctlWith } from '../testing/etcdctl.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = '/usr/bin/etcdctl';
 const skip = !existsSync(program) && 'etcdctl is not installed';
 
 void t.test('etcdctl adds, promotes and removes members as in its documentation', { skip }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-members-'));
+  const folder = temporaryFolder(t);
   const base = await freePortBlock(3);
-  const running: LoggedProcess[] = [];
-  t.teardown(async () => {
-    await Promise.all(running.map(({ stop }) => stop()));
-    rmSync(folder, { recursive: true, force: true });
-  });
   const client = (n: number): string => `127.0.0.1:${base + 10 * n}`;
   const peer = (n: number): string => `http://127.0.0.1:${base + 10 * n + 1}`;
   const member = (n: number, ...more: string[]): LoggedProcess => {
@@ -25,20 +21,16 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     const peers = ['--listen-peer-urls', '--initial-advertise-peer-urls'].flatMap((flag) => [flag, peer(n)]);
     const flags = ['--name', `m${n}`, '--data-dir', join(folder, `m${n}`), ...urls, ...peers, ...more];
     const one = new LoggedProcess('kuorum', ['etcd', ...flags]);
-    running.push(one);
+    t.teardown(one.stop);
     return one;
   };
-  const ask = (endpoint: string, ...args: string[]): Promise<Outcome> =>
-    execute(program, args, { env: { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoint } });
-  const run = (...args: string[]): Promise<Outcome> => ask(client(1), ...args);
-  const etcdctl = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await run(...args);
-    if (code !== 0) throw new Error(`etcdctl ${args.join(' ')}: ${stderr}`);
-    return stdout.trim();
-  };
+  const askingM1 = etcdctlWith(program, { ETCDCTL_ENDPOINTS: client(1) });
+  const askingM2 = etcdctlWith(program, { ETCDCTL_ENDPOINTS: client(2) });
+  const run = (...args: string[]): Promise<Outcome> => askingM1.run(args);
+  const etcdctl = askingM1.ok;
 
   const first = member(1);
-  await eventually('m1 answers', () => first.log().includes('ready to serve client requests'));
+  await first.printed(/ready to serve client requests/);
   await etcdctl('put', 'k', 'v');
   const added = await etcdctl('member', 'add', 'm2', '--learner', `--peer-urls=${peer(2)}`);
   const id = /^Member\s+([0-9a-f]+) added (?:as learner )?to cluster\s+[0-9a-f]+$/m.exec(added)?.[1] ?? '';
@@ -78,7 +70,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   const started = new RegExp(`${id}, started, m2, ${peer(2)}, http://${client(2)}, false`);
   await eventually('m2 is listed as a voter', async () => started.test(await etcdctl('member', 'list')));
   await eventually('m2 knows that it is a voter, and answers', async () => {
-    return (await ask(client(2), 'get', 'k', '--print-value-only')).stdout.trim() === 'v';
+    return (await askingM2.run(['get', 'k', '--print-value-only'])).stdout.trim() === 'v';
   });
 
   t.match(await etcdctl('member', 'update', id, `--peer-urls=${peer(2)}`), /Member +[0-9a-f]+ updated in cluster/);
@@ -89,14 +81,10 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     async () => (await run('member', 'remove', id)).stdout.includes(`${id} removed from cluster`),
     120_000,
   );
-  await eventually('m2 exits', () => !second.isAlive());
-  await second.ended;
-  t.equal(second.exitCode(), 1, 'the removed member exits');
+  t.equal(await second.exit(), 1, 'the removed member exits');
   t.match(second.log(), /the member has been permanently removed from the cluster/);
   const again = member(2, '--initial-cluster-state', 'existing');
-  await eventually('m2 exits again', () => !again.isAlive());
-  await again.ended;
-  t.equal(again.exitCode(), 1, 'the removed member does not start again');
+  t.equal(await again.exit(), 1, 'the removed member does not start again');
   t.match(again.log(), /kuorum: the member has been permanently removed from the cluster/);
   t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the remaining member continues alone');
 });

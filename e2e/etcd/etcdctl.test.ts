@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
-import { etcdctlTimeouts, execute, startCluster } from '../../testing/local-cluster.ts';
-import type { LocalCluster, Outcome } from '../../testing/local-cluster.ts';
+import { execute, startCluster, type LocalCluster, type Outcome } from '../../testing/local-cluster.ts';
+import { etcdctlWith } from '../testing/etcdctl.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = '/usr/bin/etcdctl';
@@ -12,29 +11,10 @@ const program = '/usr/bin/etcdctl';
 /** How etcdctl reaches the cluster's store: its client port, the CA, and its own client certificate. */
 function connection(cluster: LocalCluster): Record<string, string> {
   return {
-    ETCDCTL_API: '3',
     ETCDCTL_ENDPOINTS: `https://127.0.0.1:${cluster.port + 11}`,
     ETCDCTL_CACERT: join(cluster.dataDir, 'pki', 'etcd-ca.crt'),
     ETCDCTL_CERT: join(cluster.dataDir, 'pki', 'apiserver-etcd-client.crt'),
     ETCDCTL_KEY: join(cluster.dataDir, 'pki', 'apiserver-etcd-client.key'),
-  };
-}
-
-/** Runs etcdctl in the background until `stop` is called. `lines` returns its output so far. */
-function background(args: readonly string[], env: Record<string, string>) {
-  const child = spawn(program, args, {
-    env: { ...process.env, ...etcdctlTimeouts, ...env },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  let text = '';
-  child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-  const ended = new Promise((resolve) => child.once('close', resolve));
-  return {
-    lines: () => text.trim().split('\n'),
-    stop: async () => {
-      child.kill('SIGINT');
-      await ended;
-    },
   };
 }
 
@@ -44,12 +24,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
   const cluster = await startCluster({ replicas: 1, nodes: 0 });
   t.teardown(() => cluster.destroy());
   const env = connection(cluster);
-  const run = (args: string[], input?: string): Promise<Outcome> => execute(program, args, { env, input });
-  const etcdctl = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await run(args);
-    if (code !== 0) throw new Error(`etcdctl ${args.join(' ')}: ${stderr}`);
-    return stdout.trim();
-  };
+  const { run, ok: etcdctl, start } = etcdctlWith(program, env);
   const revisionOf = async (key: string): Promise<number> => {
     const answer = JSON.parse(await etcdctl('get', key, '-w', 'json')) as { header: { revision: number } };
     return answer.header.revision;
@@ -79,7 +54,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
   });
 
   await t.test('watch streams new events, and replays past events from a given revision', async (t) => {
-    const watching = background(['watch', '--prefix', 'w/', '--prev-kv'], env);
+    const watching = start(['watch', '--prefix', 'w/', '--prev-kv']);
     // etcdctl prints nothing when the watch is ready, so wait for its first event
     await eventually('the watch has begun', async () => {
       await etcdctl('put', 'w/begin', 'x');
@@ -91,10 +66,10 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     await etcdctl('del', 'w/a');
     const changes = / PUT w\/a 1 PUT w\/a 1 w\/a 2 DELETE w\/a 2 w\/a$/;
     await eventually('all events arrive in order', () => changes.test(watching.lines().join(' ')));
-    await watching.stop();
-    const again = background(['watch', 'w/a', `--rev=${since + 1}`], env);
+    await watching.exit('SIGINT');
+    const again = start(['watch', 'w/a', `--rev=${since + 1}`]);
     await eventually('past events are replayed', () => again.lines().length >= 8);
-    await again.stop();
+    await again.exit('SIGINT');
     t.strictSame(again.lines(), ['PUT', 'w/a', '1', 'PUT', 'w/a', '2', 'DELETE', 'w/a']);
   });
 
@@ -118,11 +93,11 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
 
     const short = await grant('6');
     await etcdctl('put', 'l/b', '1', `--lease=${short}`);
-    const keeping = background(['lease', 'keep-alive', short], env);
+    const keeping = start(['lease', 'keep-alive', short]);
     // etcdctl renews and prints a line every third of the TTL, so five lines take longer than the TTL
     await eventually('the lease outlives its TTL', () => keeping.lines().length >= 5);
     t.equal(await etcdctl('get', 'l/b', '--print-value-only'), '1');
-    await keeping.stop();
+    await keeping.exit('SIGINT');
     await eventually('the lease expires', async () => (await etcdctl('get', 'l/b')) === '');
   });
 

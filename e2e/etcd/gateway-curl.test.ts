@@ -1,37 +1,15 @@
-import { execFile, spawn } from 'node:child_process';
 import t from 'tap';
-import { eventually } from '../../testing/eventually.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { execute, stdoutOf } from '../../testing/local-cluster.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-function curl(url: string, body: object, ...more: string[]): Promise<Record<string, unknown>> {
+async function curl(url: string, body: object, ...more: string[]): Promise<Record<string, unknown>> {
   const args = ['-skS', '--max-time', '60', url, '-d', JSON.stringify(body), ...more];
-  return new Promise((resolve, reject) => {
-    execFile('curl', args, (error, stdout) => {
-      if (error) reject(error);
-      else resolve(JSON.parse(stdout) as Record<string, unknown>);
-    });
-  });
-}
-
-/** Runs curl in full duplex: with `-T .`, it reads the response without blocking on its standard input. */
-function conversation(url: string) {
-  const child = spawn('curl', ['-skSN', '-X', 'POST', '-T', '.', url], { stdio: ['pipe', 'pipe', 'ignore'] });
-  let text = '';
-  child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
-  const ended = new Promise((resolve) => child.once('close', resolve));
-  return {
-    send: (message: object) => void child.stdin.write(JSON.stringify(message)),
-    answered: (pattern: RegExp) => eventually(`${String(pattern)} in the answer`, () => pattern.test(text)),
-    end: async () => {
-      child.stdin.end();
-      child.kill();
-      await ended;
-    },
-  };
+  return JSON.parse(await stdoutOf(`curl ${url}`, execute('curl', args))) as Record<string, unknown>;
 }
 
 void t.test(
@@ -60,13 +38,14 @@ void t.test('a watch by curl stays open while events arrive', { skip: skipUnless
   for (const secure of [false, true]) {
     const { port } = await startMember(t, { tls: secure ? ['--auto-tls', '--peer-auto-tls'] : undefined });
     const url = `${secure ? 'https' : 'http'}://127.0.0.1:${port}/v3`;
-    const watch = conversation(`${url}/watch`);
-    t.teardown(() => watch.end());
-    watch.send({ create_request: { key: base64('w') } });
-    await watch.answered(/"created":true/);
+    // with `-T .`, curl runs in full duplex: it reads the response without blocking on its standard input
+    const input = JSON.stringify({ create_request: { key: base64('w') } });
+    const watch = new LoggedProcess('curl', ['-skSN', '-X', 'POST', '-T', '.', `${url}/watch`], { input });
+    t.teardown(watch.stop);
+    await watch.printed(/"created":true/);
     await curl(`${url}/kv/put`, { key: base64('w'), value: base64('seen') });
-    await watch.answered(new RegExp(`"value":"${base64('seen')}"`));
-    watch.send({ cancel_request: { watch_id: '0' } });
-    await watch.answered(/"canceled":true/);
+    await watch.printed(new RegExp(`"value":"${base64('seen')}"`));
+    watch.child.stdin?.write(JSON.stringify({ cancel_request: { watch_id: '0' } }));
+    await watch.printed(/"canceled":true/);
   }
 });

@@ -1,6 +1,4 @@
 /** Repeatedly kills a member with SIGKILL during all kinds of writes. Its data on disk must be consistent each time. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -8,6 +6,7 @@ import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { type EtcdProcessesOptions, startMember } from '../../testing/etcd-process.ts';
 import { kuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const writers = 8;
@@ -64,8 +63,7 @@ async function runAndKill(t: Test, options: Partial<EtcdProcessesOptions>): Prom
 }
 
 void t.test('kuorum verify finds consistent data after each kill -9', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-verify-kill-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const dataDir = join(folder, 'm');
   const existing = { name: 'm', peerUrl: `http://127.0.0.1:${await freePort()}`, dataDir };
   for (const snapshotCount of [10_000, 50, 50]) {
