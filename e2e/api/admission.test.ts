@@ -1,21 +1,14 @@
-import { execFile } from 'node:child_process';
 import t from 'tap';
 import type { Test } from 'tap';
 import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
-import { kubectlBinaries } from '../../testing/local-cluster.ts';
+import { execute, kubectlBinaries, type Outcome } from '../../testing/local-cluster.ts';
 
 const [binary] = kubectlBinaries();
 const skip = binary === undefined && 'kubectl is not installed';
-const kubectlTimeoutMs = 60_000;
 
-interface Outcome {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
 type Kubectl = (words: string, input?: object) => Promise<Outcome>;
 
 /** An API server with its store in memory, the controllers that admission depends on, and kubectl. */
@@ -40,14 +33,14 @@ async function start(test: Test): Promise<Kubectl> {
     await manager.stop();
     await served.stop();
   });
-  const env = { ...process.env, KUBECONFIG: await served.kubeconfig() };
-  return (words, input) =>
-    new Promise((resolve) => {
-      const child = execFile(binary ?? '', words.split(' '), { env, timeout: kubectlTimeoutMs }, (error, out, err) =>
-        resolve({ code: error ? 1 : 0, out: out.trim(), err: err.trim() }),
-      );
-      child.stdin?.end(input === undefined ? '' : JSON.stringify(input));
+  const env = { KUBECONFIG: await served.kubeconfig() };
+  return async (words, input) => {
+    const { code, stdout, stderr } = await execute(binary ?? '', words.split(' '), {
+      env,
+      input: input && JSON.stringify(input),
     });
+    return { code, stdout: stdout.trim(), stderr: stderr.trim() };
+  };
 }
 
 const pod = (name: string, namespace: string, container: object = {}, metadata: object = {}) => ({
@@ -74,45 +67,45 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
     await createNamespace(kubectl, 'q');
     await kubectl('create quota small -n q --hard=pods=1,requests.cpu=500m,count/configmaps=3,services.nodeports=1');
     const used = async (name: string): Promise<string> => {
-      const { out } = await kubectl('get quota small -n q -o json');
-      return (JSON.parse(out || '{}') as { status?: { used?: Record<string, string> } }).status?.used?.[name] ?? '';
+      const { stdout } = await kubectl('get quota small -n q -o json');
+      return (JSON.parse(stdout || '{}') as { status?: { used?: Record<string, string> } }).status?.used?.[name] ?? '';
     };
     await eventually('the quota has a status', async () => (await used('count/configmaps')) === '1');
     const cpu = { resources: { requests: { cpu: '100m' } } };
     const head = 'Error from server (Forbidden): error when creating "STDIN":';
     t.equal(
-      (await kubectl('create -f -', pod('a', 'q'))).err,
+      (await kubectl('create -f -', pod('a', 'q'))).stderr,
       `${head} pods "a" is forbidden: failed quota: small: must specify requests.cpu for: c`,
     );
-    t.equal((await kubectl('create -f -', pod('a', 'q', cpu))).out, 'pod/a created');
+    t.equal((await kubectl('create -f -', pod('a', 'q', cpu))).stdout, 'pod/a created');
     await eventually('the quota counts the pod', async () => (await used('pods')) === '1');
     t.equal(await used('requests.cpu'), '100m');
     t.equal(
-      (await kubectl('create -f -', pod('b', 'q', cpu))).err,
+      (await kubectl('create -f -', pod('b', 'q', cpu))).stderr,
       `${head} pods "b" is forbidden: exceeded quota: small, requested: pods=1, used: pods=1, limited: pods=1`,
     );
-    t.match((await kubectl('describe quota small -n q')).out, /^pods +1 +1$/m);
+    t.match((await kubectl('describe quota small -n q')).stdout, /^pods +1 +1$/m);
     await kubectl('create configmap one -n q');
     await kubectl('create configmap two -n q');
     t.equal(
-      (await kubectl('create configmap three -n q')).err,
+      (await kubectl('create configmap three -n q')).stderr,
       'error: failed to create configmap: configmaps "three" is forbidden: exceeded quota: small, requested: count/configmaps=1, used: count/configmaps=3, limited: count/configmaps=3',
     );
     t.equal((await kubectl('create service nodeport s -n q --tcp=80')).code, 0);
-    t.match((await kubectl('create service nodeport s2 -n q --tcp=80')).err, /requested: services\.nodeports=1/);
+    t.match((await kubectl('create service nodeport s2 -n q --tcp=80')).stderr, /requested: services\.nodeports=1/);
     await kubectl('delete pod a -n q --wait=true');
     await eventually('the pod’s quota is released', async () => (await used('pods')) === '0');
-    t.equal((await kubectl('create -f -', pod('b', 'q', cpu))).out, 'pod/b created');
+    t.equal((await kubectl('create -f -', pod('b', 'q', cpu))).stdout, 'pod/b created');
   });
 
   await t.test('concurrent pod creations never exceed the quota', async (t) => {
     const used = async (): Promise<string> =>
-      (await kubectl('get quota five -n many -o jsonpath={.status.used.pods}')).out;
+      (await kubectl('get quota five -n many -o jsonpath={.status.used.pods}')).stdout;
     await eventually('the quota has a status', async () => (await used()) === '0');
     const items = Array.from({ length: 12 }, (_, i) => pod(`p${i}`, 'many'));
     const half = (from: number) => ({ apiVersion: 'v1', kind: 'List', items: items.slice(from, from + 6) });
     await Promise.all([kubectl('create -f -', half(0)), kubectl('create -f -', half(6))]);
-    t.equal((await kubectl('get pods -n many -o name')).out.split('\n').length, 5);
+    t.equal((await kubectl('get pods -n many -o name')).stdout.split('\n').length, 5);
     t.equal(await used(), '5');
   });
 
@@ -122,12 +115,12 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
     const metadata = { name: 'limits', namespace: 'l' };
     await kubectl('create -f -', { apiVersion: 'v1', kind: 'LimitRange', metadata, spec: { limits } });
     t.equal((await kubectl('create -f -', pod('a', 'l'))).code, 0);
-    t.strictSame(JSON.parse((await kubectl('get pod a -n l -o jsonpath={.spec.containers[0].resources}')).out), {
+    t.strictSame(JSON.parse((await kubectl('get pod a -n l -o jsonpath={.spec.containers[0].resources}')).stdout), {
       limits: { cpu: '300m' },
       requests: { cpu: '300m' },
     });
     t.match(
-      (await kubectl('create -f -', pod('b', 'l', { resources: { limits: { cpu: '2' } } }))).err,
+      (await kubectl('create -f -', pod('b', 'l', { resources: { limits: { cpu: '2' } } }))).stderr,
       /pods "b" is forbidden: maximum cpu usage per Container is 1, but limit is 2$/,
     );
   });
@@ -139,19 +132,19 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
     const labelled = await kubectl('label namespace ps pod-security.kubernetes.io/enforce=baseline');
     t.equal(labelled.code, 0);
     t.match(
-      labelled.err,
+      labelled.stderr,
       'Warning: existing pods in namespace "ps" violate the new PodSecurity enforce level "baseline:latest"',
     );
-    t.match(labelled.err, 'Warning: a: privileged');
+    t.match(labelled.stderr, 'Warning: a: privileged');
     t.match(
-      (await kubectl('create -f -', pod('b', 'ps', privileged))).err,
+      (await kubectl('create -f -', pod('b', 'ps', privileged))).stderr,
       'pods "b" is forbidden: violates PodSecurity "baseline:latest": privileged (container "c" must not set securityContext.privileged=true)',
     );
     await kubectl('label namespace ps pod-security.kubernetes.io/warn=restricted');
     const deployment = await kubectl('create deployment d --image=app -n ps');
     t.equal(deployment.code, 0);
     t.match(
-      deployment.err,
+      deployment.stderr,
       /^Warning: would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false/,
     );
   });
@@ -161,7 +154,7 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
     t.equal((await kubectl('run web --image=app -n default')).code, 0);
     const path = '{.spec.containers[0].volumeMounts[0].mountPath} {.spec.volumes[0].projected.sources[0]}';
     t.equal(
-      (await kubectl(`get pod web -o jsonpath=${path.replace(' ', '')}`)).out,
+      (await kubectl(`get pod web -o jsonpath=${path.replace(' ', '')}`)).stdout,
       '/var/run/secrets/kubernetes.io/serviceaccount{"serviceAccountToken":{"expirationSeconds":3607,"path":"token"}}',
     );
   });

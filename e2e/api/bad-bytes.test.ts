@@ -3,9 +3,7 @@
  * member must handle each in a defined way, and keep serving other clients.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import t from 'tap';
@@ -16,6 +14,7 @@ import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { WireClient, type ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 t.jobs = 2; // most of the time is spent waiting for silent clients to be disconnected
@@ -181,8 +180,7 @@ function greet(port: number, tls: Partial<ClientTls>, ca: string): Promise<strin
 }
 
 void t.test('a member with mutual TLS survives invalid input', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-strangers-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const ours = await CertificateFolder.create(join(folder, 'ours'), 'ours');
   const others = await CertificateFolder.create(join(folder, 'others'), 'others');
   await ours.issue('member', { commonName: 'member', names: [host], usages: ['client', 'server'] });

@@ -1,11 +1,8 @@
 /**
  * Custom resources as kubectl and @kubernetes/client-node use them, with requests alternating between two API servers.
  */
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import {
   ApiextensionsV1Api,
   CustomObjectsApi,
@@ -18,19 +15,16 @@ import { cronTabs } from '../../apiserver/testing/custom-definitions.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { MemoryEtcd } from '../../apiserver/testing/memory-etcd.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { kubectlBinaries } from '../../testing/local-cluster.ts';
+import { execute, kubectlBinaries, stdoutOf } from '../../testing/local-cluster.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
-const run = promisify(execFile);
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const etcd = new MemoryEtcd();
 const one = await startTestServer({ etcdClient: etcd.client() });
 const two = await startTestServer({ etcdClient: etcd.client(), ca: one.ca });
-const folder = mkdtempSync(join(tmpdir(), 'kuorum-custom-'));
-t.teardown(async () => {
-  await Promise.all([one.stop(), two.stop()]);
-  rmSync(folder, { recursive: true, force: true });
-});
+const folder = temporaryFolder(t);
+t.teardown(() => Promise.all([one.stop(), two.stop()]));
 const configs = [await one.kubeconfig(), await two.kubeconfig()];
 const group = 'stable.example.com';
 
@@ -40,9 +34,8 @@ void t.test('kubectl manages custom resources', { skip: kubectl === '' && 'no ku
   let turn = 0;
   const words = async (...args: string[]): Promise<string> => {
     const config = configs[turn++ % 2] as string;
-    const env = { ...process.env, HOME: folder, KUBECONFIG: config, KUBECACHEDIR: join(folder, `cache-${turn % 2}`) };
-    const { stdout, stderr } = await run(kubectl, args, { env, timeout: 60_000 });
-    return stdout + stderr;
+    const env = { HOME: folder, KUBECONFIG: config, KUBECACHEDIR: join(folder, `cache-${turn % 2}`) };
+    return stdoutOf(`kubectl ${args.join(' ')}`, execute(kubectl, args, { env }));
   };
   const file = (name: string, value: object): string => {
     const path = join(folder, name);

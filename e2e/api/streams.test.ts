@@ -1,11 +1,11 @@
 /** exec, attach and port-forward through the API server and the kubelet, with both protocols that kubectl uses. */
-import { spawn } from 'node:child_process';
-import { get } from 'node:http';
 import t from 'tap';
 import type { Test } from 'tap';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { startOneNode, type OneNode } from '../testing/one-node.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
+import { sendRequest } from '../testing/send-request.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const noKubectl = kubectlBinaries().length === 0 && 'kubectl is not installed';
@@ -27,17 +27,17 @@ void t.test('exec on the embedded runtime fails, and the error says why', { skip
     const exec = await node.kubectl(['exec', 'web', '--', 'echo', longerThanNodesHeaders], '', env);
     t.match(
       exec,
-      { code: 1, err: /exec is not supported, as the embedded runtime simulates containers and runs nothing/ },
+      { code: 1, stderr: /exec is not supported, as the embedded runtime simulates containers and runs nothing/ },
       name,
     );
     const missing = await node.kubectl(['exec', 'web', '-c', 'x', '--', 'ls'], '', env);
-    t.match(missing, { code: 1, err: /container x is not valid for pod web/ }, name);
+    t.match(missing, { code: 1, stderr: /container x is not valid for pod web/ }, name);
   }
   for (const [name, env] of transports) {
     // if kubectl cannot attach, it prints the logs instead; it then exits with 0 because the log stream ends
     t.match(
       await node.kubectl(['debug', '-it', 'web', '--image=busybox'], '', env),
-      { code: 0, out: /this container is simulated, no process runs/, err: /attach is not supported/ },
+      { code: 0, stdout: /this container is simulated, no process runs/, stderr: /attach is not supported/ },
       `debug over ${name}`,
     );
   }
@@ -60,7 +60,7 @@ async function onlyGet(t: Test, node: OneNode): Promise<void> {
     subjects: [{ kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'looker' }],
   });
   const answer = await node.kubectl(['exec', 'web', '--as=looker', '--', 'ls'], '', transports[0]?.[1]);
-  t.match(answer, { code: 1, err: /User "looker" cannot create resource "pods\/exec"/ });
+  t.match(answer, { code: 1, stderr: /User "looker" cannot create resource "pods\/exec"/ });
 }
 
 const skip = noKubectl || (containerdMissing() ?? false);
@@ -80,14 +80,18 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
       const { kubectl } = node;
       t.match(await kubectl(['exec', 'web', '--', 'sh', '-c', 'echo out; echo err >&2'], '', env), {
         code: 0,
-        out: 'out\n',
-        err: 'err\n',
+        stdout: 'out\n',
+        stderr: 'err\n',
       });
       const failed = await kubectl(['exec', 'web', '--', 'sh', '-c', 'exit 3'], '', env);
-      t.match(failed, { code: 3, err: /command terminated with exit code 3/ });
+      t.match(failed, { code: 3, stderr: /command terminated with exit code 3/ });
       const text = 'x'.repeat(200_000);
-      t.equal((await kubectl(['exec', '-i', 'web', '--', 'cat'], text, env)).out, text, 'stdin and EOF are forwarded');
-      t.match((await kubectl(['exec', 'web', '--', 'nothing'], '', env)).err, /executable file not found/);
+      t.equal(
+        (await kubectl(['exec', '-i', 'web', '--', 'cat'], text, env)).stdout,
+        text,
+        'stdin and EOF are forwarded',
+      );
+      t.match((await kubectl(['exec', 'web', '--', 'nothing'], '', env)).stderr, /executable file not found/);
       t.match(await attached(node, env), /got hello/);
       const debug = ['debug', '-i', 'web', `--image=${testImage}`, '--image-pull-policy=Never', '--target=c'];
       const script = 'while read word; do echo "$word: $(cat /proc/1/cmdline)"; done';
@@ -100,59 +104,26 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
 const attached = (node: OneNode, env: Readonly<Record<string, string>>): Promise<string> =>
   typed(node, ['attach', '-i', 'echo'], env);
 
-/** only catches hangs; busy machines are slow */
-const endMsMax = 180_000;
-
 /** Runs kubectl and writes `hello` to its stdin. Closes stdin only after the reply, as kubectl detaches at EOF. */
 async function typed(
   { kubeconfig }: OneNode,
   args: readonly string[],
   env: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const child = spawn('kubectl', [...args], {
-    env: { ...process.env, ...env, KUBECONFIG: kubeconfig },
-    stdio: 'pipe',
-    timeout: endMsMax,
-  });
-  let text = '';
-  child.stdout.on('data', (chunk: Buffer) => {
-    text += chunk.toString();
-    if (text.includes('hello')) child.stdin.end();
-  });
-  child.stderr.on('data', (chunk: Buffer) => (text += chunk.toString()));
-  child.stdin.write('hello\n');
-  await new Promise<void>((resolve) => void child.once('close', () => resolve()));
-  return text;
+  const kubectl = new LoggedProcess('kubectl', args, { env: { ...env, KUBECONFIG: kubeconfig }, input: 'hello\n' });
+  await kubectl.printed(/hello/).finally(() => kubectl.child.stdin?.end());
+  await kubectl.exit();
+  return kubectl.log();
 }
 
 async function forwarded({ kubeconfig }: OneNode, env: Readonly<Record<string, string>>): Promise<string> {
-  const child = spawn('kubectl', ['port-forward', 'pod/web', ':8080', '--address=127.0.0.1'], {
-    env: { ...process.env, ...env, KUBECONFIG: kubeconfig },
-    stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: endMsMax,
-  });
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const args = ['port-forward', 'pod/web', ':8080', '--address=127.0.0.1'];
+  const kubectl = new LoggedProcess('kubectl', args, { env: { ...env, KUBECONFIG: kubeconfig } });
+  const address = /127\.0\.0\.1:\d+(?= -> 8080)/;
+  await kubectl.untilReady('kubectl port-forward', () => address.test(kubectl.log()));
   try {
-    const port = await new Promise<number>((resolve, reject) => {
-      let text = '';
-      child.stderr.on('data', (chunk: Buffer) => (text += chunk.toString()));
-      child.stdout.on('data', (chunk: Buffer) => {
-        text += chunk.toString();
-        const found = /127\.0\.0\.1:(\d+) -> 8080/.exec(text)?.[1];
-        if (found !== undefined) resolve(Number(found));
-      });
-      child.once('close', () => reject(new Error(`kubectl port-forward ended: ${text}`)));
-    });
-    return await new Promise<string>((resolve, reject) => {
-      const call = get({ host: '127.0.0.1', port, path: '/', agent: false }, (answer) => {
-        let body = '';
-        answer.on('data', (chunk: Buffer) => (body += chunk.toString()));
-        answer.on('end', () => resolve(body));
-      });
-      call.on('error', reject);
-    });
+    return (await sendRequest(`http://${address.exec(kubectl.log())?.[0]}/`)).text;
   } finally {
-    child.kill('SIGTERM');
-    await ended;
+    await kubectl.exit('SIGTERM');
   }
 }

@@ -30,22 +30,22 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
   await node.untilPhase('slow', 'Running', 'Succeeded');
 
   const followed = await kubectl(['logs', '-f', 'slow']);
-  t.equal(followed.out, 'begun\nended\n', '-f prints the last line, and ends when the container exits');
+  t.equal(followed.stdout, 'begun\nended\n', '-f prints the last line, and ends when the container exits');
 
   await node.untilPhase('two', 'Succeeded');
-  t.equal((await kubectl(['logs', 'two'])).out, 'one\ntwo\nthree\n');
+  t.equal((await kubectl(['logs', 'two'])).stdout, 'one\ntwo\nthree\n');
   t.strictSame(await overWebSocket(node, 'two', 'binary.k8s.io'), ['', 'one\ntwo\nthree\n']);
   t.strictSame(await overWebSocket(node, 'two', 'base64.binary.k8s.io'), ['', 'b25lCnR3bwp0aHJlZQo=']);
-  t.equal((await kubectl(['logs', 'two', '--tail=1'])).out, 'three\n');
-  t.equal((await kubectl(['logs', 'two', '--limit-bytes=5'])).out, 'one\nt');
-  t.match((await kubectl(['logs', 'two', '--timestamps', '--tail=1'])).out, /^\d{4}-\d\d-\d\dT[\d:.]+Z three\n$/);
-  t.equal((await kubectl(['logs', 'two', '--since-time=2099-01-01T00:00:00Z'])).out, '');
+  t.equal((await kubectl(['logs', 'two', '--tail=1'])).stdout, 'three\n');
+  t.equal((await kubectl(['logs', 'two', '--limit-bytes=5'])).stdout, 'one\nt');
+  t.match((await kubectl(['logs', 'two', '--timestamps', '--tail=1'])).stdout, /^\d{4}-\d\d-\d\dT[\d:.]+Z three\n$/);
+  t.equal((await kubectl(['logs', 'two', '--since-time=2099-01-01T00:00:00Z'])).stdout, '');
   await node.untilPhase('mute', 'Running');
   t.match(
-    (await kubectl(['logs', 'mute'])).out,
+    (await kubectl(['logs', 'mute'])).stdout,
     /this container is simulated, no process runs: the entry point of \S*nginx/,
   );
-  t.equal((await kubectl(['logs', 'stuck'])).out, '', 'an unscheduled pod has an empty log');
+  t.equal((await kubectl(['logs', 'stuck'])).stdout, '', 'an unscheduled pod has an empty log');
   await t.test('kuorum logs merges the logs of pods, and still shows the log of a deleted pod', async (t) => {
     const logs = async (...args: string[]): Promise<string[]> => {
       const { command, args: words, env } = kuorumProgram(['logs', ...args, '--kubeconfig', node.kubeconfig]);
@@ -66,18 +66,18 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
   });
   await t.test('missing pods and containers are reported with Kubernetes’ messages', async (t) => {
     t.match(
-      (await kubectl(['logs', 'mute', '--previous'])).err,
+      (await kubectl(['logs', 'mute', '--previous'])).stderr,
       /previous terminated container "c" in pod "mute" not found/,
     );
-    t.match((await kubectl(['logs', 'mute', '-c', 'x'])).err, /container x is not valid for pod mute/);
+    t.match((await kubectl(['logs', 'mute', '-c', 'x'])).stderr, /container x is not valid for pod mute/);
     t.match(
       await node.admin.request<string>('GET', '/api/v1/namespaces/default/pods/pair/log').catch(String),
       /a container name must be specified for pod pair, choose one of: \[a b\]/,
     );
-    t.match((await kubectl(['logs', 'nobody'])).err, /\(NotFound\): pods "nobody" not found/);
+    t.match((await kubectl(['logs', 'nobody'])).stderr, /\(NotFound\): pods "nobody" not found/);
   });
   await node.untilRestarted('again');
-  t.equal((await kubectl(['logs', 'again', '--previous'])).out, 'first\n');
+  t.equal((await kubectl(['logs', 'again', '--previous'])).stdout, 'first\n');
   await t.test('the kubelet refuses clients without permission', (t) => unauthorizedClients(t, node));
 });
 

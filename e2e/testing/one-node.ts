@@ -1,6 +1,3 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
@@ -11,14 +8,8 @@ import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 import { newTokenKey, TestCa } from '../../testing/certificates.ts';
-
-const commandTimeoutMs = 180_000;
-
-export interface Outcome {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
+import { execute, type Outcome } from '../../testing/local-cluster.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 export interface OneNode {
   readonly admin: KubeClient;
@@ -44,8 +35,7 @@ export interface OneNode {
 
 /** Starts an API server with its store in memory, and one node. There is no scheduler, so pods must name the node. */
 export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint = 'embedded'): Promise<OneNode> {
-  const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-one-node-'));
-  test.teardown(() => rm(dataDir, { recursive: true, force: true }));
+  const dataDir = temporaryFolder(test);
   const ca = await TestCa.make('CN=test');
   const tokenKey = newTokenKey();
   const identity = await ca.issue('O=system:masters,CN=kube-apiserver-kubelet-client');
@@ -94,7 +84,8 @@ export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint 
         const { status } = await admin.resource(pods).get(name, 'default');
         return (status?.containerStatuses?.[0]?.restartCount ?? 0) > 0;
       }),
-    kubectl: (args, input, env) => kubectl(args, { input, env: { ...env, HOME: dataDir, KUBECONFIG: kubeconfig } }),
+    kubectl: (args, input, env) =>
+      execute('kubectl', args, { input, env: { ...env, HOME: dataDir, KUBECONFIG: kubeconfig } }),
   };
 }
 
@@ -110,19 +101,3 @@ const podOn = (name: string, spec: Partial<PodSpec>): Pod => ({
     ...spec,
   },
 });
-
-interface Command {
-  readonly input?: string;
-  readonly env: Readonly<Record<string, string>>;
-}
-
-function kubectl(args: readonly string[], { input = '', env }: Command): Promise<Outcome> {
-  return new Promise((resolve) => {
-    const options = { env: { ...process.env, ...env }, timeout: commandTimeoutMs };
-    const child = execFile('kubectl', [...args], options, (error, out, err) => {
-      resolve({ code: error === null ? 0 : Number(error.code ?? 1), out, err });
-    });
-    child.stdin?.on('error', () => {});
-    child.stdin?.end(input);
-  });
-}
