@@ -1,11 +1,10 @@
 /** Runs the commands of the operations guides, in order and on one cluster, and checks for the documented output. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { playSession, sessionOf } from '../testing/documented-session.ts';
-import { execute, freePortBlock } from '../../testing/local-cluster.ts';
+import { playSession, sessionOf, shellIn } from '../testing/documented-session.ts';
+import { freePortBlock } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -30,26 +29,14 @@ void t.test(
   'the commands of the operations guides print the documented output',
   { skip: skipUnlessInstalled('kubectl', 'etcdctl', 'curl') },
   async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
+    const folder = temporaryFolder(t);
     const port = await freePortBlock(5);
     const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
     const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
     t.ok(steps.length > 30, 'the pages show commands');
-    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
-    const run = (command: string) => {
-      // as in the guides, the cluster is in ./.kuorum, but the test uses a temporary working folder and a free port
-      const own = command
-        .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
-        .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)
-        .replace(/&$/, '& echo $! >> members.pid');
-      const env = { KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'), HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
-      return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
-    };
-    t.teardown(async () => {
-      await run('kuorum reset');
-      await run('kill -KILL $(cat members.pid)');
-      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // processes may still be exiting
-    });
-    await playSession(t, steps, run);
+    const run = shellIn(t, folder);
+    t.teardown(() => run('kuorum reset'));
+    const up = ` up --port ${port} --runtime simulated `;
+    await playSession(t, steps, (command) => run(command.replace(/ up (?=--replicas)/, up)));
   },
 );

@@ -2,13 +2,12 @@
  * Runs the commands that docs/reference/security.md shows, in order, and compares their output with the output on the
  * page.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { playSession, sessionOf } from '../testing/documented-session.ts';
-import { execute, freePortBlock } from '../../testing/local-cluster.ts';
+import { playSession, sessionOf, shellIn } from '../testing/documented-session.ts';
+import { freePortBlock } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
@@ -23,19 +22,9 @@ void t.test(
   'the commands of docs/reference/security.md',
   { skip: skipUnlessInstalled('kubectl', 'etcdctl', 'curl') },
   async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-security-'));
+    const folder = temporaryFolder(t);
     const steps = sessionOf(withPorts(readFileSync('docs/reference/security.md', 'utf8'), await freePortBlock(3)));
     t.ok(steps.length > 15, 'the page shows commands');
-    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
-    const run = (command: string) => {
-      const own = command.replaceAll(/\bkuorum (?=[a-z])/g, `${program} `).replace(/&$/, '& echo $! >> pids');
-      const env = { KUBECONFIG: '/dev/null', HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
-      return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
-    };
-    t.teardown(async () => {
-      await run('kill -KILL $(cat pids)');
-      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // the processes may still be exiting
-    });
-    await playSession(t, steps, run);
+    await playSession(t, steps, shellIn(t, folder, { KUBECONFIG: '/dev/null' }));
   },
 );

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Test } from 'tap';
-import { pause, type Outcome } from '../../testing/local-cluster.ts';
+import { execute, kuorumProgram, type Outcome } from '../../testing/local-cluster.ts';
+import { sleep } from '../../base/clock.ts';
 
 /** A command in a documentation page, with the output that the page shows for it. */
 export interface Step {
@@ -40,6 +42,23 @@ export function patternOf(lines: readonly string[]): RegExp {
   return new RegExp(`^${parts.join('')}(?:\\s*\\n)*$`);
 }
 
+/**
+ * Returns a function that runs a page's command lines in the folder, with this repository's `kuorum`. When the test
+ * ends, it kills the commands that end with `&`.
+ */
+export function shellIn(t: Test, folder: string, moreEnv: Readonly<Record<string, string>> = {}) {
+  const { command, args } = kuorumProgram([]);
+  const program = [command, ...args].join(' ');
+  const kubeconfig = join(folder, '.kuorum', 'kubeconfig');
+  const env = { KUBECONFIG: kubeconfig, HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3', ...moreEnv };
+  const run = (line: string): Promise<Outcome> => {
+    const own = line.replaceAll(/\bkuorum (?=[a-z])/g, `${program} `).replace(/&$/, '& echo $! >> pids');
+    return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
+  };
+  t.teardown(() => run('kill -KILL $(cat pids)'));
+  return run;
+}
+
 /** Commands that change nothing. */
 const readOnlyCommand =
   /^(export [^;]*; *)?(kubectl (.* )?(get|wait|auth can-i)|(npx )?kuorum (status|why|member list)|curl|grep|etcdctl .*get) /;
@@ -63,7 +82,7 @@ export async function playSession(
     let found = await attempt();
     const isRight = (): boolean => found.code === 0 && pattern.test(found.printed);
     const deadline = performance.now() + (readOnlyCommand.test(`${command} `) ? timeoutMs : 0);
-    for (; !isRight() && performance.now() < deadline; await pause(200)) found = await attempt();
+    for (; !isRight() && performance.now() < deadline; await sleep(200)) found = await attempt();
     t.equal(found.code, 0, `${command} exits with 0 ${found.stderr}`);
     t.match(found.printed, pattern, command);
   }
