@@ -2,7 +2,6 @@ import {
   appendFileSync,
   cpSync,
   existsSync,
-  mkdtempSync,
   readFileSync,
   readdirSync,
   rmSync,
@@ -10,14 +9,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { createCa, issueCertificate } from '../../base/crypto/certificate.ts';
-import { Foreground } from '../testing/foreground.ts';
 import { freePortBlock, kuorum, placeCluster, type Outcome } from '../../testing/local-cluster.ts';
 import { RestClient, type RestRequest } from '../../client/rest-client.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 /** Each bad input gets one clear error, and existing data stays intact. */
 
@@ -27,12 +26,6 @@ const path = '/api/v1/namespaces/default/configmaps';
 const cluster = await placeCluster(1);
 t.teardown(() => cluster.destroy());
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { kept: 'yes' } };
-
-function temporaryFolder(t: Test): string {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-bad-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** Checks for exit code 1, the message on stderr, and no stack trace. */
 function refused(t: Test, outcome: Outcome, message: RegExp, name: string): void {
@@ -311,12 +304,12 @@ void t.test('a data directory in use by another process is refused', async (t) =
     const urls = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`];
     return ['etcd', '--name=m', `--data-dir=${folder}`, ...urls, `--initial-advertise-peer-urls=${peer}`];
   };
-  const first = new Foreground(flags(1));
-  t.teardown(() => first.stop('SIGKILL'));
+  const first = new LoggedProcess('kuorum', flags(1));
+  t.teardown(first.stop);
   await first.printed(/ready to serve client requests/);
   refused(t, await kuorum(flags(2)), /^kuorum: .* is in use by another process/, 'a second member');
   t.equal(first.child.exitCode, null, 'the first member keeps running');
-  t.equal(await first.stop('SIGTERM'), 0);
+  t.equal(await first.exit('SIGTERM'), 0);
   const close = await listening(base + 10);
   const taken = await kuorum(flags(1));
   refused(t, taken, new RegExp(`kuorum: .*${base + 10}`), 'a member whose client port is in use');

@@ -4,8 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
@@ -18,13 +17,13 @@ import { namespaces } from '../../client/resources.ts';
 import { startCluster } from '../../library/start-cluster.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { buildOnce, execute, kuorumProgram } from '../../testing/local-cluster.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 /** Runs the command with a folder of its own for temporary files. */
 async function bench(t: Test, ...flags: string[]): Promise<{ result: BenchResult; folder: string }> {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-e2e-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const { command, args, env } = kuorumProgram(['bench', '--once', '--duration=100ms', '-o', 'json', ...flags]);
   const options = { env: { ...env, TMPDIR: folder }, cwd: folder, timeoutMs: 600_000 };
   const { code, stdout, stderr } = await execute(command, args, options);

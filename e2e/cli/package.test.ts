@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import t from 'tap';
 import { mustRun, packInto } from '../testing/packed.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -41,8 +41,7 @@ async function tryLibrary(dir: string): Promise<void> {
 }
 
 void t.test('each component and the library run from the packed package, without sources', async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), 'kuorum-package-'));
-  t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = temporaryFolder(t);
   await mustRun('tar', '-xzf', await packInto(dir), '-C', dir);
   symlinkSync(resolve('node_modules'), join(dir, 'node_modules'));
   const program = join(dir, 'package', 'bin', 'kuorum.mjs');

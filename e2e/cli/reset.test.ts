@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { saveState } from '../../cluster/state/layout/state.ts';
@@ -8,10 +7,10 @@ import { linkTo } from '../../cluster/state/project/links.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { execute, kuorum, kuorumProgram, type Outcome } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
-const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryFolder(t);
 
 /** Creates a cluster that never ran, with just the files that are needed to delete it. */
 function place(name: string): string {

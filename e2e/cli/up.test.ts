@@ -8,10 +8,10 @@ import { noteEnd, stateOf } from '../../cluster/processes/processes.ts';
 import { loadState } from '../../cluster/state/layout/state.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { Foreground } from '../testing/foreground.ts';
 import { kuorum, pause, placeCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -91,13 +91,13 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     '`up` prints each component, the kubeconfig path and three commands to try; Ctrl-C stops every process',
     async (t) => {
       t.match(await dryRun(t, upArguments, dataDir), /1\. save the settings of a new cluster\n[^]* start replica-1\n/);
-      const up = new Foreground(upArguments);
-      t.teardown(() => up.stop('SIGKILL'));
+      const up = new LoggedProcess('kuorum', upArguments);
+      t.teardown(up.stop);
       await up.printed(/replicas 1\/1.*leader replica-1.*nodes 1\/1 ready/);
       for (const component of ['replica-1', 'balancer', 'node-1'])
-        t.match(up.output, new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
-      t.match(up.output, `kubeconfig: ${kubeconfig}\n`);
-      t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands to try');
+        t.match(up.log(), new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
+      t.match(up.log(), `kubeconfig: ${kubeconfig}\n`);
+      t.equal(up.log().match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands to try');
       const status = await cluster.until('the cluster is healthy', converged);
       t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
 
@@ -106,8 +106,8 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       t.match(again.stdout, /✓ replica-1 +was running[^]*The cluster was already running and stays up/);
       t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'a second `up` restarts no process');
 
-      t.equal(await up.stop('SIGINT'), 0);
-      t.match(up.output, /SIGINT: stopping\nStopped\. The data is kept/);
+      t.equal(await up.exit('SIGINT'), 0);
+      t.match(up.log(), /SIGINT: stopping\nStopped\. The data is kept/);
       t.strictSame(leftOf(pidsOf(status)), [], 'no process is left');
       const stopped = await cluster.status();
       t.ok(stopped.replicas.every(({ state, health }) => state === 'stopped' && health === 'stopped'));
@@ -120,42 +120,42 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     { flags: ['--detach'], code: 130 },
   ]) {
     await t.test(`Ctrl-C during the start stops all started processes, and exits with ${code}`, async (t) => {
-      const up = new Foreground([...upArguments, ...flags]);
-      t.teardown(() => up.stop('SIGKILL'));
+      const up = new LoggedProcess('kuorum', [...upArguments, ...flags]);
+      t.teardown(up.stop);
       for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status()))
         await pause(10);
       const pids = pidsOf(await cluster.status());
-      t.equal(await up.stop('SIGINT'), code);
+      t.equal(await up.exit('SIGINT'), code);
       t.strictSame(leftOf(pids), []);
       t.strictSame(pidsOf(await cluster.status()), []);
     });
   }
 
   await t.test('Ctrl-C during `scale` stops a cluster that was started only for the change', async (t) => {
-    const scale = new Foreground(['scale', '--nodes', '1', '--data-dir', dataDir]);
-    t.teardown(() => scale.stop('SIGKILL'));
+    const scale = new LoggedProcess('kuorum', ['scale', '--nodes', '1', '--data-dir', dataDir]);
+    t.teardown(scale.stop);
     while (stateOf(loadState(dataDir), 'replica-1').pid === undefined) await pause(10);
-    t.equal(await scale.stop('SIGINT'), 130);
-    t.match(scale.output, /Run the same command again/);
+    t.equal(await scale.exit('SIGINT'), 130);
+    t.match(scale.log(), /Run the same command again/);
     t.strictSame(pidsOf(await cluster.status()), []);
   });
 
   await t.test('a change continues if its output is closed, as in `kuorum scale | head -1`', async (t) => {
-    const scale = new Foreground(['scale', '--nodes', '1', '--data-dir', dataDir]);
+    const scale = new LoggedProcess('kuorum', ['scale', '--nodes', '1', '--data-dir', dataDir]);
     t.teardown(() => cluster.run('down'));
     await scale.printed(/The cluster is stopped/);
     scale.child.stdout?.destroy();
-    t.equal(await scale.ended, 0);
+    t.equal(await scale.exit(), 0);
     t.strictSame(pidsOf(await cluster.status()), []);
   });
 
   await t.test('`up` in the foreground exits when another command stops the cluster', async (t) => {
-    const up = new Foreground(upArguments);
-    t.teardown(() => up.stop('SIGKILL'));
+    const up = new LoggedProcess('kuorum', upArguments);
+    t.teardown(up.stop);
     await up.printed(/replicas 1\/1/);
     await cluster.run('down');
-    t.equal(await up.ended, 0);
-    t.match(up.output, /The cluster was stopped by another command/);
+    t.equal(await up.exit(), 0);
+    t.match(up.log(), /The cluster was stopped by another command/);
   });
 
   await t.test('a later `up` keeps the data, and reuses the flags of the first `up`', async (t) => {

@@ -5,11 +5,11 @@ import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { StoreAdmin } from '../../cluster/members/store-admin.ts';
 import { loadState } from '../../cluster/state/layout/state.ts';
 import { alarmAction, alarmKind } from '../../store/etcd/state-machine/alarms.ts';
-import { Foreground } from '../testing/foreground.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
 import { converged, faultLeader } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -131,15 +131,15 @@ void t.test('without healing, `up` does not start a replica that lost its data',
   await cluster.run('down');
   rmSync(join(cluster.dataDir, 'replica-2'), { recursive: true });
   const lost = /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/;
-  const up = new Foreground(['up', '--data-dir', cluster.dataDir]);
-  t.teardown(() => up.stop('SIGKILL'));
+  const up = new LoggedProcess('kuorum', ['up', '--data-dir', cluster.dataDir]);
+  t.teardown(up.stop);
   await up.printed(/replicas 2\/3/);
-  t.match(up.output, /The cluster is up, but some components failed:/);
-  t.match(up.output, lost);
+  t.match(up.log(), /The cluster is up, but some components failed:/);
+  t.match(up.log(), lost);
   t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
   await cluster.run('replace', 'replica-2'); // while `up` is still running
   await cluster.until('the replicas have converged', converged);
-  t.equal(await up.stop('SIGINT'), 0);
+  t.equal(await up.exit('SIGINT'), 0);
   t.equal(runningOf(await cluster.status()), '');
 });
 

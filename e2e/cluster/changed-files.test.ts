@@ -1,14 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { startCluster } from '../../testing/local-cluster.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 void t.test('scale and upgrade refuse a broken file of the API server, and change nothing', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-files-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const file = join(folder, 'tokens.csv');
   writeFileSync(file, 'secret,jane,1\n');
   const settings = { flags: { 'kube-apiserver': { 'token-auth-file': file } } };

@@ -1,15 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { kuorum, startCluster, stdoutOf } from '../../testing/local-cluster.ts';
 import { buildConformanceImages } from './images.ts';
 import { buildAddonImages, installAddon, type Addon } from '../testing/upstream/kubeadm-addons.ts';
 import type { RunningCluster } from './running-cluster.ts';
 
-async function mustRun(...args: string[]): Promise<void> {
-  const { code, stdout, stderr } = await kuorum(args);
-  if (code !== 0) throw new Error(`kuorum ${args.join(' ')}: ${stderr}${stdout}`);
-}
+const mustRun = (...args: string[]): Promise<string> => stdoutOf(`kuorum ${args.join(' ')}`, kuorum(args));
 
 /**
  * Starts one replica and two nodes with real containers, using `kuorum up` and a separate image store. `addons` replace

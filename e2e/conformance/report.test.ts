@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { hydrophoneOutcomes } from './hydrophone.ts';
 import { obstacleOf } from './obstacles.ts';
 import { areaOf, countOutcomes, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import { setOf } from './sets.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 const spec = (text: string, State: string, failure?: string, type = 'It'): object => ({
   ContainerHierarchyTexts: ['[sig-apps] Job'],
@@ -77,8 +77,7 @@ void t.test('parseReport reports a failed setup of the suite', async (t) => {
 });
 
 void t.test('hydrophoneOutcomes reports a failed setup of the suite', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-junit-'));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const report = `<testsuites><testsuite>
     <testcase name="[SynchronizedBeforeSuite]" status="failed" time="1"><failure>no nodes</failure></testcase>
     <testcase name="[SynchronizedAfterSuite]" status="passed" time="1"/>

@@ -1,12 +1,12 @@
 /** Tests `cloud: external` by following docs/guides/cloud-providers.md, the guide to writing a cloud provider. */
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -24,20 +24,11 @@ void t.test(
     const provider = join(cluster.dataDir, 'my-provider.ts');
     const shown = /```ts\n(import .*?)```/s.exec(readFileSync('docs/guides/cloud-providers.md', 'utf8'))?.[1] ?? '';
     writeFileSync(provider, shown);
-    const startManager = (): (() => Promise<void>) => {
+    const startManager = (): (() => Promise<unknown>) => {
       const flags = [`--kubeconfig=${cluster.kubeconfig}`, `--cloud-provider=${provider}`];
-      const manager = startKuorum(['cloud-controller-manager', ...flags]);
-      let isOver = false;
-      const stop = async (): Promise<void> => {
-        if (isOver) return;
-        isOver = true;
-        const ended = once(manager, 'exit');
-        manager.kill('SIGTERM');
-        await ended;
-      };
+      const manager = new LoggedProcess('kuorum', ['cloud-controller-manager', ...flags]);
+      const stop = () => manager.exit('SIGTERM');
       t.teardown(stop);
-      manager.stdout?.resume();
-      manager.stderr?.resume();
       return stop;
     };
 

@@ -1,15 +1,14 @@
 /** Runs cloud providers with typical mistakes, as a user does. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
-const folder = mkdtempSync(join(tmpdir(), 'kuorum-cloud-'));
-t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryFolder(t);
 
 /** Writes a provider that runs `inFactory` at its start, and `inEnsure` in each call of `ensure`. */
 function providerFile(name: string, inEnsure: string, inFactory = ''): string {

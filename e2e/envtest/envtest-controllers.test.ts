@@ -1,6 +1,4 @@
 /** Imitates envtest: runs the etcd, kube-apiserver and kubectl that `kuorum envtest --controllers` provides. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { ifFound } from '../../client/api-errors.ts';
@@ -19,6 +17,7 @@ import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { startMember } from '../../testing/etcd-process.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // busy machines are slow
 
@@ -26,8 +25,7 @@ Object.assign(process.env, buildOnce());
 const assets = (await kuorum(['envtest', '--controllers'])).stdout.trim();
 
 void t.test('envtest with controllers collects garbage and deletes namespaces', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-envtest-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const { url } = await startMember(t, { program: join(assets, 'etcd'), flags: ['--unsafe-no-fsync=true'] });
   const program = join(assets, 'kube-apiserver');
   t.match((await execute(program, ['--help'])).stdout, /--secure-port/, 'envtest first reads the help text');

@@ -1,5 +1,6 @@
 import type { KindAnswer, KindCase, KindGroup } from './kind-case.ts';
 import { normalize } from './normalize.ts';
+import { sleep } from '../../base/clock.ts';
 
 export interface Request {
   readonly body?: unknown;
@@ -25,7 +26,7 @@ async function prepare(send: Send, namespace: string): Promise<void> {
   for (let i = 0; i < triesMax; i++) {
     const { status } = await send('POST', `/api/v1/namespaces/${namespace}/serviceaccounts`, { body: account });
     if (status === 201 || status === 409) return;
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
   throw new Error(`no service account in ${namespace}`);
 }
@@ -48,7 +49,7 @@ async function sendSettled(
       (answer.status === 403 && /error looking up service account/.test(answer.text)) ||
       (waitsForDefinitions && method !== 'GET' && answer.text.startsWith('404 page not found'));
     if (!early || i === triesMax) return answer;
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
 }
 

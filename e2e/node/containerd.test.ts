@@ -1,7 +1,6 @@
 /** A cluster whose node runs real containers: `nodes.runtime` names the socket of a containerd that the test starts. */
 import { createKubeClient } from '../../client/kube-client.ts';
 import { writeFileSync } from 'node:fs';
-import { get } from 'node:http';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
@@ -13,15 +12,7 @@ import { deployments, endpointSlices, nodes, pods, services } from '../../client
 import { machineAddresses } from '../../cluster/state/layout/machine-addresses.ts';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
-
-const fetchText = (url: string): Promise<string> =>
-  new Promise((resolve, reject) => {
-    get(url, (answer) => {
-      let body = '';
-      answer.on('data', (chunk: Buffer) => (body += chunk.toString()));
-      answer.on('end', () => resolve(body));
-    }).on('error', reject);
-  });
+import { sendRequest } from '../testing/send-request.ts';
 
 const web = (image: string): Deployment => ({
   metadata: { name: 'web' },
@@ -80,7 +71,7 @@ void t.test('a node on containerd runs real containers', { skip: containerdMissi
     return items.length === 2 && items.every(isReady) ? items : undefined;
   });
   for (const pod of ready) {
-    const body = await fetchText(`http://${pod.status?.podIP ?? ''}:8080/`);
+    const { text: body } = await sendRequest(`http://${pod.status?.podIP ?? ''}:8080/`);
     t.equal(body.trim(), `I am ${pod.metadata?.name ?? ''}`, 'each pod answers at its own address');
   }
 

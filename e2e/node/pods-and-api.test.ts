@@ -1,6 +1,4 @@
 /** Real pods and the API server reach each other, as operators, webhooks and extension API servers require. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
@@ -9,6 +7,7 @@ import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-netw
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
@@ -50,8 +49,7 @@ const ask = (host, path, options) =>
 if (!hasOwnNetwork) void t.test('pods and the API', options, inOwnNetwork);
 else {
   void t.test('pods and the API server reach each other', options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-pods-'));
-    t.teardown(() => rm(folder, { recursive: true }));
+    const folder = temporaryFolder(t);
     process.env['KUORUM_IMAGES'] = join(folder, 'images');
     const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
     t.teardown(() => cluster.destroy());

@@ -2,9 +2,6 @@
  * Typical uses of Services: a StatefulSet whose members find each other by name, an ingress controller, updates without
  * failed requests.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
@@ -12,6 +9,8 @@ import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-netw
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
+import { sendRequest } from '../testing/send-request.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -19,14 +18,10 @@ const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout:
 
 /** Fetches a page on a new connection. Resolves with its first line, or with the error. */
 const greeting = (port: number, host = 'localhost'): Promise<string> =>
-  new Promise((resolve) => {
-    const request = get({ host: '127.0.0.1', port, headers: { host }, agent: false }, (response) => {
-      let text = '';
-      response.on('data', (chunk) => (text += String(chunk)));
-      response.on('end', () => resolve(text.split('\n')[0] ?? ''));
-    });
-    request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-  });
+  sendRequest(`http://127.0.0.1:${port}`, { headers: { host } }).then(
+    ({ text }) => text.split('\n')[0] ?? '',
+    (error: NodeJS.ErrnoException) => error.code ?? error.message,
+  );
 
 /** A minimal ingress controller. It routes requests by host name, and writes its address into each Ingress's status. */
 const controller = `
@@ -121,8 +116,7 @@ const objects = [
 if (!hasOwnNetwork) void t.test('traffic of Services', options, inOwnNetwork);
 else {
   void t.test('StatefulSets, ingress controllers and rolling updates work', options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-traffic-'));
-    t.teardown(() => rm(folder, { recursive: true }));
+    const folder = temporaryFolder(t);
     process.env['KUORUM_IMAGES'] = join(folder, 'images');
     const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
     t.teardown(() => cluster.destroy());

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Test } from 'tap';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
@@ -9,6 +6,7 @@ import { pods } from '../../client/resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 /** Admission plugins to disable, because they need controllers or change the objects. */
 const withoutPlugins = ['ServiceAccount', 'StorageObjectInUseProtection', 'RuntimeClass', 'DefaultStorageClass'];
@@ -38,8 +36,7 @@ export class ScratchApi {
   }
 
   static async start(test: Test, options: Partial<ApiServerOptions> = {}): Promise<ScratchApi> {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-scheduling-'));
-    test.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(test);
     const server = await startTestServer({ admission: { disable: withoutPlugins }, ...options });
     test.teardown(server.stop);
     const client = await server.kubeClient();

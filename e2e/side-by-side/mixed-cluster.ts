@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,10 +11,10 @@ import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
-import { startKuorum } from '../../testing/local-cluster.ts';
 import { startRealComponent } from '../testing/upstream/real-component.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import type { Maker } from '../testing/maker.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 export interface Parts {
   readonly store: Maker;
@@ -45,13 +44,8 @@ export const realPartsMissing: false | string =
 type Stop = () => Promise<void>;
 
 function startOurs(name: string, flags: readonly string[]): Stop {
-  const child = startKuorum([name, ...flags]);
-  for (const stream of [child.stdout, child.stderr]) stream?.resume();
-  const ended = once(child, 'close');
-  return async () => {
-    child.kill('SIGTERM');
-    await ended;
-  };
+  const component = new LoggedProcess('kuorum', [name, ...flags]);
+  return async () => void (await component.exit('SIGTERM'));
 }
 
 function startTheirs(name: string, flags: readonly string[], folder: string): Stop {

@@ -1,25 +1,11 @@
-import { request } from 'node:https';
 import { clusterRoleBindings, clusterRoles, serviceAccounts } from '../../client/resources.ts';
 import type { OneNode } from './one-node.ts';
-
-interface Answer {
-  readonly code: number;
-  readonly text: string;
-}
+import { sendRequest, type Answer } from './send-request.ts';
 
 /** Sends a request with a bearer token, like metrics-server and Prometheus. */
 export function ask({ kubeletPort }: OneNode, path: string, token: string, method = 'GET'): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
-    const options = { port: kubeletPort, host: '127.0.0.1', path, method, headers, rejectUnauthorized: false };
-    request(options, (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('end', () => resolve({ code: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }));
-    })
-      .on('error', reject)
-      .end();
-  });
+  const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
+  return sendRequest(`https://127.0.0.1:${kubeletPort}`, { path, method, headers, rejectUnauthorized: false });
 }
 
 /** Creates a service account that may use `verbs` on `resources` (subresources of nodes), and returns its token. */

@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { configMaps, serviceAccounts } from '../../client/resources.ts';
@@ -11,6 +9,7 @@ import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 import { newTokenKey } from '../../testing/certificates.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 /** Starts an in-memory API server, and the controllers, scheduler and kubelets, each with its own API credentials. */
 export async function startOneProcess(
@@ -38,8 +37,7 @@ export async function startOneProcess(
     log: testLog,
   });
   test.teardown(() => scheduler.stop());
-  const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-nodes-'));
-  test.teardown(() => rm(dataDir, { recursive: true, force: true }));
+  const dataDir = temporaryFolder(test);
   for (let i = 0; i < nodeCount; i++) {
     const kubelet = await startKubelet({
       client: await kubeClient(`O=system:nodes,CN=system:node:n${i}`),

@@ -1,12 +1,9 @@
 import { join } from 'node:path';
-import { execute } from '../../testing/local-cluster.ts';
+import { execute, stdoutOf } from '../../testing/local-cluster.ts';
 
 /** Runs a command, and throws unless it exits with 0. Resolves with its standard output. */
-export async function mustRun(file: string, ...args: string[]): Promise<string> {
-  const outcome = await execute(file, args, { timeoutMs: 1_700_000 });
-  if (outcome.code !== 0) throw new Error(`${file} ${args.join(' ')}: ${outcome.stderr}`);
-  return outcome.stdout;
-}
+export const mustRun = (file: string, ...args: string[]): Promise<string> =>
+  stdoutOf(`${file} ${args.join(' ')}`, execute(file, args, { timeoutMs: 1_700_000 }));
 
 /** Builds Kuorum and packs it as `npm pack` does. Returns the package's path in the folder. */
 export async function packInto(folder: string): Promise<string> {

@@ -1,4 +1,3 @@
-import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +10,17 @@ import { kubeconfigFor } from '../../cluster/state/kubeconfig/kubeconfig-file.ts
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { TestClient } from '../../store/etcd/testing/test-client.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { freePortBlock, kubectlBinaries, startKuorum } from '../../testing/local-cluster.ts';
+import { freePortBlock, kubectlBinaries } from '../../testing/local-cluster.ts';
 import { mainFlow } from './cases/main-flow.ts';
 import { ShellSession, untilPrints } from './shell-session.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 const [kubectl] = kubectlBinaries();
 
 /** Runs each component in its own process, with the certificates and kubeconfigs that an administrator would create. */
 class SeparateComponents {
   readonly layout: Layout;
-  readonly #running = new Map<string, { child: ChildProcess; ended: Promise<unknown>; log: string[] }>();
+  readonly #running = new Map<string, LoggedProcess>();
 
   constructor(layout: Layout) {
     this.layout = layout;
@@ -43,15 +43,7 @@ class SeparateComponents {
   }
 
   #start(name: string, args: readonly string[]): void {
-    const child = startKuorum([name, ...args]);
-    const log: string[] = [];
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (text: string) => {
-        log.push(text);
-        if (log.length > 100) log.shift();
-      });
-    }
-    this.#running.set(name, { child, log, ended: new Promise((resolve) => child.once('close', resolve)) });
+    this.#running.set(name, new LoggedProcess('kuorum', [name, ...args]));
   }
 
   startAll(etcdServers: readonly string[]): void {
@@ -78,16 +70,13 @@ class SeparateComponents {
   }
 
   logs(): string {
-    return [...this.#running].map(([name, { log }]) => `--- ${name}\n${log.join('').slice(-2000)}`).join('\n');
+    return [...this.#running].map(([name, { log }]) => `--- ${name}\n${log().slice(-2000)}`).join('\n');
   }
 
   /** Stops the components in the reverse order of their start, and returns their exit codes. */
   async stop(): Promise<Record<string, unknown>> {
     const codes: Record<string, unknown> = {};
-    for (const [name, { child, ended }] of [...this.#running].reverse()) {
-      child.kill('SIGTERM');
-      codes[name] = await ended;
-    }
+    for (const [name, component] of [...this.#running].reverse()) codes[name] = await component.exit('SIGTERM');
     this.#running.clear();
     return codes;
   }

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
 import type { Outcome } from '../../testing/local-cluster.ts';
+import { sleep } from '../../base/clock.ts';
 
 /** A command line is killed after this time. It is longer than the `--timeout=150s` that tests pass to kubectl. */
 const timeoutMs = 180_000;
@@ -111,6 +112,6 @@ export async function untilPrints(
     if (Date.now() > deadline)
       throw new Error(`${line} did not print ${expected} within ${ms} ms, but ${stdout}${stderr}`);
     // pause between attempts, because each one starts processes that slow the cluster down
-    await new Promise((resolve) => setTimeout(resolve, 400));
+    await sleep(400);
   }
 }

@@ -1,27 +1,8 @@
-import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
-import { eventually } from '../../../testing/eventually.ts';
 import { createNamespace, ShellSession, untilPrints, type SessionOptions } from '../shell-session.ts';
+import { LoggedProcess } from '../../../testing/logged-process.ts';
 
 const podNames = 'kubectl get pods -l app=web -o jsonpath=\'{range .items[*]}{.metadata.name}{"\\n"}{end}\'';
-
-/** Runs `kubectl get -w` in the background, and collects its output until it stops. */
-function watching(options: SessionOptions, args: readonly string[]) {
-  const child = spawn(options.kubectl, ['-n', options.namespace ?? 'default', ...args], {
-    env: { ...process.env, KUBECONFIG: options.kubeconfig, HOME: options.home },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  let seen = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (seen += text));
-  const ended = new Promise((resolve) => child.once('close', resolve));
-  return {
-    sees: (what: RegExp) => eventually(`kubectl ${args.join(' ')} prints ${String(what)}`, () => what.test(seen)),
-    stop: async (): Promise<void> => {
-      child.kill('SIGTERM');
-      await ended;
-    },
-  };
-}
 
 /** Callbacks that `mainFlow` runs, for example to disturb the cluster during a rolling update. */
 export interface MainFlowOptions {
@@ -41,11 +22,13 @@ export async function mainFlow(
   const own = { ...options, namespace };
   const session = new ShellSession(own);
   await createNamespace(new ShellSession(options), namespace);
-  const watch = watching(own, ['get', 'deployment', '-w', '--output-watch-events']);
+  const env = { KUBECONFIG: options.kubeconfig, HOME: options.home };
+  const watching = ['-n', namespace, 'get', 'deployment', '-w', '--output-watch-events'];
+  const watch = new LoggedProcess(options.kubectl, watching, { env });
   t.teardown(watch.stop);
   // kubectl does not report when its watch has started, so cause an event and wait for it
   await session.ok('kubectl create deployment first --image=nginx:1 --replicas=0');
-  await watch.sees(/ADDED +first/);
+  await watch.printed(/ADDED +first/);
   await session.ok('kubectl delete deployment first');
 
   const startedMs = Date.now();
@@ -94,7 +77,7 @@ export async function mainFlow(
   await session.play(t, [['kubectl delete deployment web', /deployment.apps "web" deleted/]]);
   await untilPrints(session, 'kubectl get deployments,rs,pods -o name 2>&1 | wc -l', /^0$/m);
   t.pass('the Deployment’s ReplicaSets and pods were deleted with it');
-  await watch.sees(/ADDED +web +0\/10[^]*MODIFIED +web +10\/10 +10 +10[^]*DELETED +web/);
+  await watch.printed(/ADDED +web +0\/10[^]*MODIFIED +web +10\/10 +10 +10[^]*DELETED +web/);
   t.pass('kubectl get -w showed the creation, readiness and deletion');
   await watch.stop();
   await session.play(t, [
