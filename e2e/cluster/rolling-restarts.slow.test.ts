@@ -1,14 +1,11 @@
 /** Requests to a load balancer, a NodePort or a Service's URL must not fail while pods are replaced under load. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { get } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { startContainerCluster } from '../testing/container-cluster.ts';
+import { sendRequest } from '../testing/send-request.ts';
 
 t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
@@ -27,19 +24,10 @@ interface Route {
 
 /** Sends a request on a new connection. Resolves with the failure, if any. */
 const ask = ({ host, port, authority = host }: Route): Promise<string | undefined> =>
-  new Promise((resolve) => {
-    const options = { host, port, headers: { host: authority }, agent: false, timeout: answerMsMax };
-    const request = get(options, (response) => {
-      let text = '';
-      response.on('data', (chunk) => (text += String(chunk)));
-      response.on('error', (error) => resolve(error.message));
-      response.on('end', () =>
-        resolve(text.startsWith('Hello from pod web-') ? undefined : `${response.statusCode} ${text.slice(0, 200)}`),
-      );
-    });
-    request.on('timeout', () => request.destroy(new Error('no answer')));
-    request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-  });
+  sendRequest(`http://${host}:${port}`, { headers: { host: authority }, timeout: answerMsMax }).then(
+    ({ code, text }) => (text.startsWith('Hello from pod web-') ? undefined : `${code} ${text.slice(0, 200)}`),
+    (error: NodeJS.ErrnoException) => error.code ?? error.message,
+  );
 
 const objects = [
   {
@@ -80,11 +68,7 @@ const objects = [
 if (!hasOwnNetwork) void t.test('rolling restarts under load', options, (t) => inOwnNetwork(t, 1_400_000));
 else {
   void t.test(`${restartsCount} rolling restarts cause no failed request`, options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-restarts-'));
-    t.teardown(() => rm(folder, { recursive: true }));
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
-    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
-    t.teardown(() => cluster.destroy());
+    const cluster = await startContainerCluster(t);
     const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
     const list = { apiVersion: 'v1', kind: 'List', items: objects };
     await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(list) });

@@ -2,18 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import type { Node, Pod, PodSpec, Service } from '../../api/types/core-v1.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { startContainerCluster } from '../testing/container-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -88,12 +85,8 @@ const both = ['IPv6', 'IPv4'];
 if (!hasOwnNetwork) void t.test('dual stack', options, inOwnNetwork);
 else {
   void t.test('nodes, pods, Services and DNS names have both IP families', options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-dual-'));
-    t.teardown(() => rm(folder, { recursive: true }));
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
     const network = { podCidr: 'fd00:10:244::/56,10.244.0.0/16' };
-    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci', settings: { network } });
-    t.teardown(() => cluster.destroy());
+    const cluster = await startContainerCluster(t, { network });
     const apply = (kind: string, name: string, spec: object): Promise<string> => {
       const object = { apiVersion: 'v1', kind, metadata: { name, labels: { app: name } }, spec };
       return cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(object) });

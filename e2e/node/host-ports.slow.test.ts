@@ -1,16 +1,13 @@
 /** Users can reach the Services of real pods from this machine. */
 import { Resolver } from 'node:dns/promises';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { get, type IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
+import { startContainerCluster } from '../testing/container-cluster.ts';
+import { sendRequest } from '../testing/send-request.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -18,13 +15,10 @@ const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout:
 
 /** True if the port answers with 200. It always reconnects, because open connections outlive the listener. */
 const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
-  new Promise((resolve) => {
-    const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
-      response.resume();
-      resolve(response.statusCode === 200);
-    });
-    request.on('error', () => resolve(false)).on('timeout', () => request.destroy());
-  });
+  sendRequest(`http://${host}:${port}`, { timeout: 5000 }).then(
+    ({ code }) => code === 200,
+    () => false,
+  );
 
 /** A script for a pod. It sends a GET to the host and port in its arguments, and prints the response's first word. */
 const askFromPod = `
@@ -38,22 +32,13 @@ request.on('error', (error) => console.log(error.code ?? error.message));`;
 /** Fetches a .localhost URL from 127.0.0.1, as browsers do. The system's resolver may not know such names. */
 async function pageOf(url: string): Promise<string> {
   const { host, port } = new URL(url);
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ host: '127.0.0.1', port, headers: { host }, agent: false }, resolve).on('error', reject);
-  });
-  let text = '';
-  for await (const chunk of response) text += String(chunk);
-  return text;
+  return (await sendRequest(`http://127.0.0.1:${port}`, { headers: { host } })).text;
 }
 
 if (!hasOwnNetwork) void t.test('Services at 127.0.0.1', options, inOwnNetwork);
 else {
   void t.test('NodePorts, load balancers and .localhost names answer on this machine', options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-host-ports-'));
-    t.teardown(() => rm(folder, { recursive: true }));
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
-    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
-    t.teardown(() => cluster.destroy());
+    const cluster = await startContainerCluster(t);
     const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
     const [port = 0] = await freePorts(1);
     await kubectl('create deployment hello --image=kuorum.dev/hello');

@@ -1,13 +1,11 @@
 /** Real pods and the API server reach each other, as operators, webhooks and extension API servers require. */
-import { join } from 'node:path';
 import t from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
-import { temporaryFolder } from '../../testing/temporary-folder.ts';
+import { startContainerCluster } from '../testing/container-cluster.ts';
 
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
@@ -49,10 +47,7 @@ const ask = (host, path, options) =>
 if (!hasOwnNetwork) void t.test('pods and the API', options, inOwnNetwork);
 else {
   void t.test('pods and the API server reach each other', options, async (t) => {
-    const folder = temporaryFolder(t);
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
-    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
-    t.teardown(() => cluster.destroy());
+    const cluster = await startContainerCluster(t);
     const rest = RestClient.of(cluster.kubeconfig);
     t.teardown(() => rest.close());
     const make = async (path: string, body: object): Promise<void> => {

@@ -2,15 +2,13 @@
  * Typical uses of Services: a StatefulSet whose members find each other by name, an ingress controller, updates without
  * failed requests.
  */
-import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../../testing/local-cluster.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { temporaryFolder } from '../../testing/temporary-folder.ts';
 import { sendRequest } from '../testing/send-request.ts';
+import { startContainerCluster } from '../testing/container-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -116,10 +114,7 @@ const objects = [
 if (!hasOwnNetwork) void t.test('traffic of Services', options, inOwnNetwork);
 else {
   void t.test('StatefulSets, ingress controllers and rolling updates work', options, async (t) => {
-    const folder = temporaryFolder(t);
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
-    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
-    t.teardown(() => cluster.destroy());
+    const cluster = await startContainerCluster(t);
     const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
     const portOf = async (name: string): Promise<number> =>
       Number(await kubectl(`get service ${name} -o jsonpath={.spec.ports[0].nodePort}`));

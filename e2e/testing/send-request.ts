@@ -9,7 +9,7 @@ export interface Answer {
 
 /**
  * Sends one request on a new connection, and follows no redirect. Unlike `fetch`, it can set any header, such as Host,
- * and TLS options. It rejects after a minute of silence.
+ * and TLS options. By default it rejects after a minute of silence.
  */
 export async function sendRequest(url: string, options: RequestOptions = {}): Promise<Answer> {
   const request = url.startsWith('https:') ? tlsRequest : plainRequest;
