@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CertificateFolder } from './certificate-folder.ts';
 import { LoggedProcess } from './logged-process.ts';
 import { freePorts } from './ports.ts';
 
@@ -93,6 +94,15 @@ export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProc
     throw failed.reason;
   }
   return { members, urls: members.map(({ url }) => url), stop };
+}
+
+/** Starts a store with mutual TLS. Its certificates, and one for clients, are in a subfolder of `folder`. */
+export async function startTlsEtcd(folder: string, program: string, count = 1) {
+  const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
+  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
+  const client = await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
+  const store = await startEtcd({ program, count, tls: certificates.memberFlags('member') });
+  return { ...store, certificates, clientTls: { ca: certificates.ca, ...client } };
 }
 
 /** Starts a single member, and stops it when the test ends. */

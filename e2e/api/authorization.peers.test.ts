@@ -2,8 +2,7 @@
  * Compares our authorization with that of the real kube-apiserver.
  * KUORUM_REWRITE=1 records kube-apiserver's verdicts for the first few seeds, for tests that run without it.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -16,10 +15,10 @@ import {
   tokenFile,
 } from '../../apiserver/authorization/testing/play-cases.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(1_800_000); // only catches a hang; busy machines are slow
 const cases = Number(process.env['KUORUM_CASES'] ?? 20_000);
@@ -27,19 +26,15 @@ const firstSeed = Number(process.env['KUORUM_SEED'] ?? 1);
 const seeds = Array.from({ length: Math.ceil(cases / casesPerSeed) }, (_, i) => firstSeed + i);
 
 async function realPlayer(t: Test): Promise<CasePlayer> {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-authorization-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
-  await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
-  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
-  const store = await startEtcd({ program: findPeer('etcd') ?? 'kuorum', tls: certificates.memberFlags('member') });
+  const folder = temporaryFolder(t);
+  const store = await startTlsEtcd(folder, findPeer('etcd') ?? 'kuorum');
   t.teardown(() => store.stop());
   writeFileSync(join(folder, 'tokens.csv'), tokenFile(seeds));
   const real = await startKubeApiserver({
     program: findPeer('kube-apiserver') ?? '',
     folder,
     etcdServers: store.urls,
-    etcdCertificates: certificates,
+    etcdCertificates: store.certificates,
     flags: ['--token-auth-file=tokens.csv', '--enable-admission-plugins=NodeRestriction'],
   });
   t.teardown(() => real.stop());

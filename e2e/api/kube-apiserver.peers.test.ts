@@ -2,10 +2,6 @@
  * Runs the real kube-apiserver on three members of `kuorum etcd`, over mutual TLS.
  * The tests use the Kubernetes API to check the etcd features that kube-apiserver needs.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import t from 'tap';
 import type {
   HashKVResponse,
@@ -15,14 +11,15 @@ import type {
 } from '../../wire/proto/etcd-types.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { WireClient, type ClientTls } from '../parity/wire-client.ts';
-import { startEtcd, type EtcdProcesses } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { ShellSession, untilPrints } from '../testing/shell-session.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { countingWriter } from '../testing/writers.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
+import { LoggedProcess } from '../../testing/logged-process.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = findPeer('kube-apiserver');
@@ -35,19 +32,6 @@ const compactionInterval = '5s';
 const waitMsMax = 60_000;
 const mergePatch = 'application/merge-patch+json';
 const configMaps = '/api/v1/namespaces/default/configmaps';
-
-async function startStore(certificates: CertificateFolder): Promise<EtcdProcesses> {
-  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
-  return startEtcd({ program: 'kuorum', count: 3, tls: certificates.memberFlags('member') });
-}
-
-function killed(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
-  return new Promise((resolve) => {
-    child.once('close', () => resolve());
-    child.kill('SIGKILL');
-  });
-}
 
 /** Queries one member of the store directly, bypassing the API server. */
 class StoreView {
@@ -92,19 +76,16 @@ interface List {
 }
 
 void t.test('the real kube-apiserver works on a store of three members', { skip }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-real-apiserver-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
-  const pair = await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
-  const store = await startStore(certificates);
+  const folder = temporaryFolder(t);
+  const store = await startTlsEtcd(folder, 'kuorum', 3);
   t.teardown(() => store.stop());
-  const view = new StoreView(store.urls, { ca: certificates.ca, ...pair });
+  const view = new StoreView(store.urls, store.clientTls);
   const startedMs = performance.now();
   const apiserver = await startKubeApiserver({
     program: program ?? '',
     folder,
     etcdServers: store.urls,
-    etcdCertificates: certificates,
+    etcdCertificates: store.certificates,
     flags: [`--etcd-compaction-interval=${compactionInterval}`, '--event-ttl=30m'],
   });
   t.teardown(() => apiserver.stop());
@@ -258,10 +239,10 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
       // use a long grace period, because no kubelet sends heartbeats for the node
       const own = { 'kube-controller-manager': ['--node-monitor-grace-period=1h'], 'kube-scheduler': [] };
       const flags = [`--kubeconfig=${apiserver.kubeconfig}`, '--leader-elect=true', '--secure-port=0'];
-      const running = others.map((name) =>
-        spawn(findPeer(name) ?? '', [...flags, ...own[name]], { stdio: 'ignore', cwd: folder }),
+      const running = others.map(
+        (name) => new LoggedProcess(findPeer(name) ?? '', [...flags, ...own[name]], { cwd: folder }),
       );
-      t.teardown(() => Promise.all(running.map(killed)));
+      t.teardown(() => Promise.all(running.map(({ stop }) => stop())));
       const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'paper' } };
       await rest.request('POST', '/api/v1/nodes', { body: node });
       const capacity = { cpu: '4', memory: '8Gi', pods: '110' };

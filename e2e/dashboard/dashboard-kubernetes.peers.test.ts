@@ -1,14 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -36,18 +33,14 @@ void t.test(
   'the dashboard works with the real kube-apiserver',
   { skip: skipUnlessInstalled('chromium', 'kube-apiserver') },
   async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-dashboard-'));
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-    const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
-    await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
-    await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
-    const store = await startEtcd({ program: 'kuorum', count: 1, tls: certificates.memberFlags('member') });
+    const folder = temporaryFolder(t);
+    const store = await startTlsEtcd(folder, 'kuorum');
     t.teardown(() => store.stop());
     const server = await startKubeApiserver({
       program: findPeer('kube-apiserver') ?? '',
       folder,
       etcdServers: store.urls,
-      etcdCertificates: certificates,
+      etcdCertificates: store.certificates,
     });
     t.teardown(() => server.stop());
     const rest = RestClient.of(server.kubeconfig);

@@ -5,10 +5,9 @@ import { Agent, fetch } from 'undici';
 import type { ApiServerOptions } from '../../apiserver/server-options.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pause } from '../../testing/local-cluster.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { newestMinor } from '../../api/schema/features.ts';
 import type { ServerSettings } from './kind-case.ts';
 import { warningsOf, type Send } from './play.ts';
@@ -29,17 +28,13 @@ export async function withRealServer<T>(
   if (program === undefined || etcd === undefined)
     throw new Error('kube-apiserver or etcd is not installed. Run `npm run peers`');
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-kinds-'));
-  const certificates = await CertificateFolder.create(join(folder, 'store'), 'store-ca');
-  const usages = ['client', 'server'] as const;
-  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: [...usages] });
-  const pair = await certificates.issue('client', { commonName: 'client', usages: ['client'] });
-  const store = await startEtcd({ program: etcd, count: 1, tls: certificates.memberFlags('member') });
+  const store = await startTlsEtcd(folder, etcd);
   try {
     const server = await startKubeApiserver({
       program,
       folder,
       etcdServers: store.urls,
-      etcdCertificates: certificates,
+      etcdCertificates: store.certificates,
       // with --allow-privileged, validation accepts privileged containers, so only PodSecurity can refuse them
       flags: [
         `--emulated-version=1.${minor}`,
@@ -63,7 +58,7 @@ export async function withRealServer<T>(
         if (method !== 'GET' && forAdmission.test(path)) await pause(admissionLagMs);
         return { status: answer.status, text, json: objectOf(text), warnings };
       };
-      return await use(send, { etcdServers: store.urls, etcdTls: { ca: certificates.ca, ...pair } });
+      return await use(send, { etcdServers: store.urls, etcdTls: store.clientTls });
     } finally {
       await agent.destroy();
       await server.stop();

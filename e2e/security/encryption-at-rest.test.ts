@@ -2,19 +2,18 @@
  * Runs the real kube-apiserver and ours on one store with one EncryptionConfiguration. Each must read what the other
  * has encrypted.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/encryption-configuration.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { WireClient } from '../parity/wire-client.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const program = findPeer('kube-apiserver');
@@ -35,12 +34,8 @@ const configuration = {
 const bodyOf = (name: string): object => ({ metadata: { name, annotations: { told: 'hunter2' } } });
 
 void t.test('encryption at rest', { skip: program === undefined && 'kube-apiserver not installed' }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-encryption-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
-  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
-  const pair = await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
-  const store = await startEtcd({ program: 'kuorum', count: 1, tls: certificates.memberFlags('member') });
+  const folder = temporaryFolder(t);
+  const store = await startTlsEtcd(folder, 'kuorum');
   t.teardown(() => store.stop());
   const etcdServers = store.urls;
   const path = join(folder, 'encryption.yaml');
@@ -49,11 +44,11 @@ void t.test('encryption at rest', { skip: program === undefined && 'kube-apiserv
     program: program ?? '',
     folder,
     etcdServers,
-    etcdCertificates: certificates,
+    etcdCertificates: store.certificates,
     flags: [`--encryption-provider-config=${path}`],
   });
   t.teardown(() => real.stop());
-  const etcdTls = { ca: certificates.ca, ...pair };
+  const etcdTls = store.clientTls;
   const transformers = readEncryptionConfiguration(configuration);
   const ours = await startTestServer({ etcdServers, etcdTls, encryption: () => transformers });
   t.teardown(() => ours.stop());

@@ -8,11 +8,10 @@ import { nodes, serviceAccounts } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
-import { startEtcd } from '../../testing/etcd-process.ts';
+import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/upstream/real-component.ts';
-import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import type { Maker } from '../testing/maker.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
 
@@ -66,17 +65,13 @@ export async function startMixedCluster(parts: Parts, nodeCount: number): Promis
     return real;
   };
   try {
-    const certificates = await CertificateFolder.create(join(folder, 'store'), 'store-ca');
-    await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
-    await certificates.issue('client', { commonName: 'client', usages: ['client'] });
-    const tls = certificates.memberFlags('member');
-    const store = await startEtcd({ program: programOf(parts.store, realEtcd()), count: 1, tls });
+    const store = await startTlsEtcd(folder, programOf(parts.store, realEtcd()));
     stops.push(() => store.stop());
     const server = await startKubeApiserver({
       program: programOf(parts.apiserver, findPeer('kube-apiserver')),
       folder,
       etcdServers: store.urls,
-      etcdCertificates: certificates,
+      etcdCertificates: store.certificates,
     });
     stops.push(() => server.stop());
     const { kubeconfig, caFile } = server;
