@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { sleep } from '../base/clock.ts';
+import { RestClient, type RestAnswer, type RestRequest } from '../client/rest-client.ts';
 import { Cluster as OpenCluster, type ClusterStatus } from '../cluster/cluster.ts';
 import { findPeer } from './peers.ts';
 import { freePortBlock } from './ports.ts';
@@ -103,6 +105,8 @@ export interface LocalCluster {
   status(): Promise<ClusterStatus>;
   /** polls the status until `accept` returns true. After `timeoutMs`, throws with the last status */
   until(what: string, accept: (status: ClusterStatus) => boolean, timeoutMs?: number): Promise<ClusterStatus>;
+  /** sends one request as the administrator, on a new connection */
+  request(method: string, path: string, request?: RestRequest): Promise<RestAnswer>;
   kubectl(args: readonly string[], options?: KubectlOptions): Promise<string>;
   tryKubectl(args: readonly string[], options?: KubectlOptions): Promise<Outcome>;
   /** stops the cluster and deletes its folder, unless KUORUM_TEST_KEEP is set */
@@ -124,8 +128,6 @@ export function kubectlBinaries(): string[] {
   const others = readdirSync(folder).filter((name) => /^kubectl\.\d/.test(name));
   return [found, ...others.sort().map((name) => join(folder, name))];
 }
-
-export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 class Cluster implements LocalCluster {
   readonly dataDir: string;
@@ -163,7 +165,16 @@ class Cluster implements LocalCluster {
       if (accept(status)) return status;
       if (Date.now() > deadline)
         throw new Error(`not within ${timeoutMs} ms: ${what}\n${JSON.stringify(status, null, 1)}`);
-      await pause(400); // poll slowly, because each status call costs every replica two TLS handshakes
+      await sleep(400); // poll slowly, because each status call costs every replica two TLS handshakes
+    }
+  }
+
+  async request(method: string, path: string, request?: RestRequest): Promise<RestAnswer> {
+    const rest = RestClient.of(this.kubeconfig);
+    try {
+      return await rest.request(method, path, request);
+    } finally {
+      await rest.close();
     }
   }
 

@@ -13,13 +13,14 @@ import { eventually } from '../../testing/eventually.ts';
 import { WireClient, type ClientTls } from '../parity/wire-client.ts';
 import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
-import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { ShellSession, untilPrints } from '../testing/shell-session.ts';
 import { countingWriter } from '../testing/writers.ts';
 import { temporaryFolder } from '../../testing/temporary-folder.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
+import { sleep } from '../../base/clock.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = findPeer('kube-apiserver');
@@ -149,7 +150,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
       for (let i = 0; !ended.signal.aborted; i++) {
         const body = { metadata: { labels: { piece: `n${i}` } } };
         await rest.request('PATCH', `${configMaps}/piece-1`, { body, contentType: mergePatch });
-        await pause(50);
+        await sleep(50);
       }
     })();
     const { text } = await watching;

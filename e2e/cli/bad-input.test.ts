@@ -35,9 +35,7 @@ function refused(t: Test, outcome: Outcome, message: RegExp, name: string): void
 }
 
 async function keeps(t: Test): Promise<void> {
-  const rest = RestClient.of(cluster.kubeconfig);
-  const answer = await rest.request('GET', `${path}/kept`);
-  await rest.close();
+  const answer = await cluster.request('GET', `${path}/kept`);
   t.hasStrict(answer.json, { data: { kept: 'yes' } }, 'acknowledged data is kept');
 }
 

@@ -8,10 +8,10 @@ import { noteEnd, stateOf } from '../../cluster/processes/processes.ts';
 import { loadState } from '../../cluster/state/layout/state.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { kuorum, pause, placeCluster } from '../../testing/local-cluster.ts';
+import { kuorum, placeCluster, type LocalCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
-import { RestClient } from '../../client/rest-client.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
+import { sleep } from '../../base/clock.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -22,20 +22,13 @@ const pidsOf = (status: ClusterStatus): number[] =>
 /** the processes that are still alive */
 const leftOf = (pids: readonly number[]): number[] => pids.filter((pid) => processStateOf(pid) !== 'gone');
 
-async function write(kubeconfig: string, name: string): Promise<number> {
-  const rest = RestClient.of(kubeconfig);
+async function write(cluster: LocalCluster, name: string): Promise<number> {
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } };
-  const answer = await rest.request('POST', configMaps, { body });
-  await rest.close();
-  return answer.status;
+  return (await cluster.request('POST', configMaps, { body })).status;
 }
 
-async function exists(kubeconfig: string, name: string): Promise<boolean> {
-  const rest = RestClient.of(kubeconfig);
-  const answer = await rest.request('GET', `${configMaps}/${name}`);
-  await rest.close();
-  return answer.status === 200;
-}
+const exists = async (cluster: LocalCluster, name: string): Promise<boolean> =>
+  (await cluster.request('GET', `${configMaps}/${name}`)).status === 200;
 
 /** Returns the steps of `kuorum up --dry-run`, and checks that no file in `folder` has changed. */
 async function dryRun(t: Test, args: readonly string[], folder: string): Promise<string> {
@@ -99,7 +92,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       t.match(up.log(), `kubeconfig: ${kubeconfig}\n`);
       t.equal(up.log().match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands to try');
       const status = await cluster.until('the cluster is healthy', converged);
-      t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
+      t.equal(await write(cluster, 'before-ctrl-c'), 201);
 
       const again = await kuorum(upArguments);
       t.equal(again.code, 0, 'a second `up` waits for the cluster and leaves it running');
@@ -123,7 +116,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       const up = new LoggedProcess('kuorum', [...upArguments, ...flags]);
       t.teardown(up.stop);
       for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status()))
-        await pause(10);
+        await sleep(10);
       const pids = pidsOf(await cluster.status());
       t.equal(await up.exit('SIGINT'), code);
       t.strictSame(leftOf(pids), []);
@@ -134,7 +127,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
   await t.test('Ctrl-C during `scale` stops a cluster that was started only for the change', async (t) => {
     const scale = new LoggedProcess('kuorum', ['scale', '--nodes', '1', '--data-dir', dataDir]);
     t.teardown(scale.stop);
-    while (stateOf(loadState(dataDir), 'replica-1').pid === undefined) await pause(10);
+    while (stateOf(loadState(dataDir), 'replica-1').pid === undefined) await sleep(10);
     t.equal(await scale.exit('SIGINT'), 130);
     t.match(scale.log(), /Run the same command again/);
     t.strictSame(pidsOf(await cluster.status()), []);
@@ -162,7 +155,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     const edited = await dryRun(t, ['up', '--data-dir', dataDir, '--nodes', '2'], dataDir);
     t.match(edited, /save the changed settings: nodes\.count\n.* make 2 certificates: node-2, node-2-server\n/);
     await cluster.run('up', '--detach');
-    t.ok(await exists(kubeconfig, 'before-ctrl-c'));
+    t.ok(await exists(cluster, 'before-ctrl-c'));
     t.strictSame(
       (await cluster.status()).nodes.map(({ name }) => name),
       ['node-1'],
@@ -234,7 +227,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     t.strictSame(leftOf(pids), []);
     t.match(await cluster.run('down'), /stopped/, 'a second `down` is not an error');
     await cluster.run('up', '--detach');
-    t.ok(await exists(kubeconfig, 'before-ctrl-c'));
+    t.ok(await exists(cluster, 'before-ctrl-c'));
   });
 
   await t.test('reset deletes only a folder that holds a cluster', async (t) => {

@@ -7,7 +7,6 @@ import { loadState } from '../../cluster/state/layout/state.ts';
 import { alarmAction, alarmKind } from '../../store/etcd/state-machine/alarms.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
 import { converged, faultLeader } from '../testing/outage.ts';
-import { RestClient } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 import { LoggedProcess } from '../../testing/logged-process.ts';
 
@@ -17,12 +16,8 @@ const cluster = await placeCluster(3);
 t.teardown(() => cluster.destroy());
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
-async function exists(name: string): Promise<boolean> {
-  const rest = RestClient.of(cluster.kubeconfig);
-  const answer = await rest.request('GET', `${configMaps}/${name}`);
-  await rest.close();
-  return answer.status === 200;
-}
+const exists = async (name: string): Promise<boolean> =>
+  (await cluster.request('GET', `${configMaps}/${name}`)).status === 200;
 
 /** The running components, such as `replica-1 front`. */
 const runningOf = ({ replicas, front, nodes }: ClusterStatus): string =>

@@ -1,6 +1,5 @@
 /** No object that a user stores or deletes may keep a cluster from starting, because kubectl could not undo it then. */
 import t from 'tap';
-import { RestClient } from '../../client/rest-client.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 
@@ -35,21 +34,13 @@ const mistakes: Record<string, Record<string, object>> = {
 const cluster = await startCluster({ replicas: 1, nodes: 1 });
 t.teardown(() => cluster.destroy());
 
-async function ask(...request: Parameters<RestClient['request']>) {
-  const rest = RestClient.of(cluster.kubeconfig);
-  try {
-    return await rest.request(...request);
-  } finally {
-    await rest.close();
-  }
-}
-const exists = async (path: string) => (await ask('GET', path)).status === 200;
+const exists = async (path: string) => (await cluster.request('GET', path)).status === 200;
 
 for (const [name, objects] of Object.entries(mistakes)) {
   void t.test(`a cluster starts despite ${name}, and up names what it cannot create`, async (t) => {
-    t.equal((await ask('DELETE', dns)).status, 200);
+    t.equal((await cluster.request('DELETE', dns)).status, 200);
     for (const [path, object] of Object.entries(objects))
-      t.equal((await ask('POST', path, { body: { metadata, ...object } })).status, 201);
+      t.equal((await cluster.request('POST', path, { body: { metadata, ...object } })).status, 201);
     await eventually('every quota is in force', async () => {
       const limits = await cluster.kubectl([
         'get',
@@ -64,7 +55,7 @@ for (const [name, objects] of Object.entries(mistakes)) {
     const { code, stdout, stderr } = await cluster.tryRun('up', '--detach');
     t.equal(code, 0, stderr);
     t.match(stdout + stderr, /Warning: .*(mistake|gone\.example\.com)/);
-    for (const path of Object.keys(objects)) t.equal((await ask('DELETE', `${path}/mistake`)).status, 200);
+    for (const path of Object.keys(objects)) t.equal((await cluster.request('DELETE', `${path}/mistake`)).status, 200);
     await eventually('up creates the Service', () => cluster.run('up', '--detach').then(() => exists(dns)), 120_000);
   });
 }
@@ -77,31 +68,32 @@ void t.test('up, why and doctor name a policy that refuses the writes of nodes a
   };
   await cluster.run('stop', 'node-1');
   const unready = { body: { status: { conditions: null } }, contentType: 'application/merge-patch+json' };
-  t.equal((await ask('PATCH', '/api/v1/nodes/node-1/status', unready)).status, 200);
+  t.equal((await cluster.request('PATCH', '/api/v1/nodes/node-1/status', unready)).status, 200);
   for (const [kind, spec] of Object.entries(objects))
-    t.equal((await ask('POST', `${admission}/${kind}`, { body: { metadata, spec } })).status, 201);
+    t.equal((await cluster.request('POST', `${admission}/${kind}`, { body: { metadata, spec } })).status, 201);
   await cluster.run('down');
   const said = async (...words: string[]) => Object.values(await cluster.tryRun(...words)).join();
   t.match(await said('up', '--detach'), /node-1 cannot start, because writes of its Node are refused: .*'mistake'/);
   const blocked = /kube-scheduler[^]*rites of its Lease are refused \(.*'mistake'/;
   t.match(await said('why'), blocked);
   t.match(await said('doctor'), blocked);
-  for (const kind of Object.keys(objects)) t.equal((await ask('DELETE', `${admission}/${kind}/mistake`)).status, 200);
+  for (const kind of Object.keys(objects))
+    t.equal((await cluster.request('DELETE', `${admission}/${kind}/mistake`)).status, 200);
   await eventually('the cluster heals', async () => (await cluster.tryRun('why')).code === 0, 120_000);
 });
 
 void t.test('a running cluster restores deleted system objects and node labels', async (t) => {
   const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
-  const uidOf = async (path: string) => (await ask('GET', path)).json.metadata?.uid;
+  const uidOf = async (path: string) => (await cluster.request('GET', path)).json.metadata?.uid;
   const deleted = new Map<string, string | undefined>();
   for (const path of ['/api/v1/namespaces/kube-node-lease', trust]) {
     deleted.set(path, await uidOf(path));
-    t.equal((await ask('DELETE', path)).status, 200);
+    t.equal((await cluster.request('DELETE', path)).status, 200);
   }
   const patch = { body: { metadata: { labels: null } }, contentType: 'application/merge-patch+json' };
-  t.equal((await ask('PATCH', '/api/v1/nodes/node-1', patch)).status, 200);
+  t.equal((await cluster.request('PATCH', '/api/v1/nodes/node-1', patch)).status, 200);
   for (const [path, uid] of deleted)
     await eventually(`${path} is back`, async () => ![uid, undefined].includes(await uidOf(path)), 120_000);
-  const labels = async () => (await ask('GET', '/api/v1/nodes/node-1')).json.metadata?.labels;
+  const labels = async () => (await cluster.request('GET', '/api/v1/nodes/node-1')).json.metadata?.labels;
   await eventually('the labels are back', async () => (await labels())?.['kubernetes.io/os'] !== undefined, 120_000);
 });

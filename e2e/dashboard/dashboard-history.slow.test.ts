@@ -9,7 +9,8 @@ import { ApiAccess } from '../../dashboard/proxy/api-access.ts';
 import { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { RecordFeed } from '../../dashboard/proxy/record/feed-record.ts';
 import type * as library from '../../library/types.ts';
-import { buildOnce, pause } from '../../testing/local-cluster.ts';
+import { buildOnce } from '../../testing/local-cluster.ts';
+import { sleep } from '../../base/clock.ts';
 
 t.setTimeout(900_000); // busy machines are slow
 const timeoutMs = 180_000;
@@ -48,7 +49,7 @@ void t.test("the dashboard's history matches the store's despite kills, pauses a
       const write = v % 7 === 6 ? maps.delete(name, namespace) : maps.patch(name, 'apply', mapOf(name, v), namespace);
       // ignore errors: the store's history later shows whether a failed write took effect
       await write.then(() => count++).catch(() => {});
-      await pause(50);
+      await sleep(50);
     }
   })();
   const someWrites = (wanted = count + 10) => eventually('writes succeed', () => count >= wanted, timeoutMs);

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
 import type { ApiServerOptions } from '../../apiserver/server-options.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { pause } from '../../testing/local-cluster.ts';
 import { startTlsEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { newestMinor } from '../../api/schema/features.ts';
 import type { ServerSettings } from './kind-case.ts';
 import { warningsOf, type Send } from './play.ts';
+import { sleep } from '../../base/clock.ts';
 
 /** Paths of resources that admission reads from caches. The caches lag, so we pause after a write to these paths. */
 const forAdmission = /\/(limitranges|resourcequotas|\w+classes)\b|\/namespaces\/[^/]+$/;
@@ -55,7 +55,7 @@ export async function withRealServer<T>(
         });
         const text = await answer.text();
         const warnings = warningsOf(answer.headers.get('warning'));
-        if (method !== 'GET' && forAdmission.test(path)) await pause(admissionLagMs);
+        if (method !== 'GET' && forAdmission.test(path)) await sleep(admissionLagMs);
         return { status: answer.status, text, json: objectOf(text), warnings };
       };
       return await use(send, { etcdServers: store.urls, etcdTls: store.clientTls });

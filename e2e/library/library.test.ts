@@ -17,7 +17,8 @@ import { loadState } from '../../cluster/state/layout/state.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
-import { execute, kuorum, pause } from '../../testing/local-cluster.ts';
+import { execute, kuorum } from '../../testing/local-cluster.ts';
+import { sleep } from '../../base/clock.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -240,7 +241,7 @@ void t.test('startCluster first finishes a stop that an interrupted command has 
 
   const { stopping } = await withClusterLock(dataDir, async () => {
     const stopping = second.stop();
-    await pause(300);
+    await sleep(300);
     t.equal(stateOf(layout, 'front').state, 'running', 'a stop takes the lock, so that no start can overlap with it');
     return { stopping };
   });

@@ -9,8 +9,9 @@ import type { Layout } from '../../cluster/state/layout/layout.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { readPair } from '../../cluster/state/pki/pem-files.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { pause, startCluster } from '../../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
+import { sleep } from '../../base/clock.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const lifeMs = 60_000;
@@ -71,7 +72,7 @@ void t.test('a running cluster renews its certificates without a restart', async
   t.equal(again.code, 0, again.stderr);
   await eventually('the port serves a renewed certificate', async () => (await leftMs(api, layout)) > dayMs, 60_000);
 
-  await pause(Math.max(0, endMs + 2000 - Date.now()));
+  await sleep(Math.max(0, endMs + 2000 - Date.now()));
   const rest = RestClient.of(cluster.kubeconfig);
   t.teardown(() => rest.close());
   const labels = { app: 'late' };

@@ -1,9 +1,10 @@
 import { processStateOf } from '../../base/system/process-table.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { pause, type LocalCluster } from '../../testing/local-cluster.ts';
+import type { LocalCluster } from '../../testing/local-cluster.ts';
 import type { Writer } from './writers.ts';
 import { median } from '../../bench/report/median.ts';
+import { sleep } from '../../base/clock.ts';
 
 export interface Outage {
   readonly replica: string;
@@ -29,7 +30,7 @@ export const usualWriteMs = (writers: readonly Writer[]): number =>
   median(writers.flatMap(({ acknowledged }) => acknowledged.map(({ startedMs, endedMs }) => endedMs - startedMs)));
 
 async function nextAcknowledged(writer: Writer, sinceMs: number): Promise<number> {
-  for (let from = 0; performance.now() < sinceMs + recoveryTimeoutMs; await pause(pollMs)) {
+  for (let from = 0; performance.now() < sinceMs + recoveryTimeoutMs; await sleep(pollMs)) {
     const found = writer.acknowledged.slice(from).find((write) => write.startedMs >= sinceMs);
     if (found) return found.endedMs - sinceMs;
     from = Math.max(0, writer.acknowledged.length - 1);
@@ -52,7 +53,7 @@ export async function faultLeader(
   const struck = eventually(`kuorum ${command} leader succeeds`, commandSucceeds, recoveryTimeoutMs);
   struck.catch(() => {}); // awaited below
   const deadline = performance.now() + recoveryTimeoutMs;
-  for (; reached() === undefined; await pause(pollMs)) {
+  for (; reached() === undefined; await sleep(pollMs)) {
     if (performance.now() > deadline) throw new Error(`kuorum ${command} leader did not affect any replica`);
   }
   const replica = reached()?.name ?? '';

@@ -3,9 +3,9 @@ import type { ConfigMap } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
-import { pause } from '../../testing/local-cluster.ts';
 import { RestClient, type RestAnswer } from '../../client/rest-client.ts';
 import { within } from '../../testing/within.ts';
+import { sleep } from '../../base/clock.ts';
 
 /** An acknowledged write with its start and end times from performance.now(). */
 export interface Acknowledged {
@@ -42,7 +42,7 @@ class Loop {
       const startedMs = performance.now();
       await step(number);
       this.acknowledged.push({ startedMs, endedMs: performance.now() });
-      await pause(periodMs);
+      await sleep(periodMs);
     }
   }
 
@@ -60,7 +60,7 @@ async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | und
   } catch {
     // the connection broke, or there was no response in time
   }
-  await pause(5);
+  await sleep(5);
   return undefined;
 }
 
@@ -145,7 +145,7 @@ export function creatingWriter(kubeconfig: string, prefix: string, periodMs = 90
         const code = error instanceof ApiException ? error.code : 500;
         if (code === 409 && doubtful) return;
         if (code < 500 && code !== 429) throw error;
-        await pause(5);
+        await sleep(5);
       }
     }
   };
