@@ -6,6 +6,7 @@ import { valueOf } from '../cel/schema-values.ts';
 import { CelOptional, type CelValue } from '../cel/values.ts';
 import { isObject } from '../../base/json-object.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
+import { byteLength } from '../meta/names.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import { isUnchanged, oldItems, type OldValue } from './correlation.ts';
 import { additionalOf, childPath, embedded, itemsOf, type SchemaProps, validations } from './schema-props.ts';
@@ -158,7 +159,7 @@ class RuleRun {
     this.#remainingBudget -= outcome.cost;
     if ('error' in outcome || typeof outcome.value !== 'string') return undefined;
     const text = outcome.value.trim();
-    return text === '' || text.length > messageBytesMax || /[\n\r]/.test(text) ? undefined : text;
+    return text === '' || byteLength(text) > messageBytesMax || /[\n\r]/.test(text) ? undefined : text;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Validates the warnings, subresources, columns and selectable fields of a CRD's version, but not its schema. */
 import { duplicate, invalid, required, tooMany, type FieldError } from '../meta/field-error.ts';
+import { byteLength } from '../meta/names.ts';
 import type {
   CustomResourceColumnDefinition,
   CustomResourceDefinitionVersion,
@@ -20,13 +21,14 @@ export function validateDeprecation(version: CustomResourceDefinitionVersion, pa
   const at = `${path}.deprecationWarning`;
   if (!deprecated) return [invalid(at, warning, 'can only be set for deprecated versions')];
   const errors: FieldError[] = [];
-  if (warning.length > deprecationLengthMax) {
+  if (byteLength(warning) > deprecationLengthMax) {
     errors.push(invalid(at, warning, `must be <= ${deprecationLengthMax} characters long`));
   }
   if (warning === '') errors.push(invalid(at, warning, 'must not be an empty string'));
   const bad = warning.search(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u);
   if (bad >= 0) {
-    const why = `must only contain printable UTF-8 characters; non-printable character found at index ${bad}`;
+    const index = byteLength(warning.slice(0, bad));
+    const why = `must only contain printable UTF-8 characters; non-printable character found at index ${index}`;
     errors.push(invalid(at, warning, why));
   }
   return errors;

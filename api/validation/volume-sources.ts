@@ -1,6 +1,6 @@
 /** Validates the volume sources of pods and PersistentVolumes. Each check gets the source and its path. */
 import { invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { rangeMessage } from '../meta/names.ts';
+import { byteLength, rangeMessage } from '../meta/names.ts';
 import type * as core from '../types/core-v1.ts';
 import { csiDriverName } from './csi-driver-name.ts';
 import {
@@ -78,7 +78,7 @@ export function validateIscsi(source: Iscsi, path: string, persistentName?: stri
     ? 'must be valid format'
     : 'must be valid format starting with iqn, eui, or naa';
   const errors = requiredText(`${path}.targetPortal`, targetPortal);
-  if (isPersistent && initiatorName !== undefined && `${persistentName}:${targetPortal}`.length > 64) {
+  if (isPersistent && initiatorName !== undefined && byteLength(`${persistentName}:${targetPortal}`) > 64) {
     const why =
       'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.';
     errors.push(invalid(`${path}.targetportal`, targetPortal, why));
@@ -146,7 +146,7 @@ export function validateQuobyte(source: core.QuobyteVolumeSource, path: string):
   const pair = 'must be a host:port pair or multiple pairs separated by commas';
   const errors: FieldError[] = [];
   if (!source.registry) errors.push(required(`${path}.registry`, pair));
-  else if ((source.tenant?.length ?? 0) > 64) {
+  else if (byteLength(source.tenant ?? '') > 64) {
     errors.push(required(`${path}.tenant`, 'must be a UUID and may not exceed a length of 64 characters'));
   } else {
     const wrong = source.registry.split(',').filter((one) => !hostAndPort.test(one));

@@ -1,6 +1,6 @@
 /** Volumes of a pod. */
 import { duplicate, forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
-import { isDns1123Subdomain } from '../meta/names.ts';
+import { byteLength, isDns1123Subdomain } from '../meta/names.ts';
 import { validateTemplateMeta } from '../meta/object-meta.ts';
 import { parseQuantity } from '../meta/quantity.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, ProjectedVolumeSource, Volume } from '../types/core-v1.ts';
@@ -128,7 +128,7 @@ const sourceChecks: SourceChecks = {
   nfs: sources.validateNfs,
   iscsi: (source, path, volume) => {
     const errors = sources.validateIscsi(source, path);
-    const long = source.initiatorName !== undefined && `${volume.name}:${source.targetPortal}`.length > 64;
+    const long = source.initiatorName !== undefined && byteLength(`${volume.name}:${source.targetPortal}`) > 64;
     const why =
       'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.';
     return long ? [...errors, invalid(path.replace(/iscsi$/, 'name'), volume.name, why)] : errors;

@@ -20,14 +20,14 @@ function userProblems(name: string): string[] {
   const user = parts.at(-1) ?? '';
   const domain = parts.length === 2 ? (parts[0] ?? '') : undefined;
   const problems: string[] = [];
-  if ((domain?.length ?? 0) >= domainLengthMax) {
+  if (byteLength(domain ?? '') >= domainLengthMax) {
     problems.push(`runAsUserName's Domain length must be under ${domainLengthMax} characters`);
   }
   if (domain !== undefined && !netBios.test(domain) && !dnsDomain.test(domain)) {
     problems.push("runAsUserName's Domain doesn't match the NetBios nor the DNS format");
   }
   if (user === '') problems.push("runAsUserName's User cannot be empty");
-  if (user.length > userLengthMax) {
+  if (byteLength(user) > userLengthMax) {
     problems.push(`runAsUserName's User length must not be longer than ${userLengthMax} characters`);
   }
   if (/^[. ]+$/.test(user)) problems.push("runAsUserName's User cannot contain only periods or spaces");

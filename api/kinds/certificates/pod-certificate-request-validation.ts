@@ -1,6 +1,6 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, omitValue, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
-import { nameIsDnsSubdomain } from '../../meta/names.ts';
+import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec as Spec } from '../../types/certificates-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
@@ -28,7 +28,7 @@ export const isIssued = (request: PodCertificateRequest): boolean => stateOf(req
 
 function validateUid(path: string, uid = ''): FieldError[] {
   if (uid === '') return [invalid(path, uid, 'must not be empty')];
-  return uid.length > uidBytesMax ? [tooLong(path, uidBytesMax)] : [];
+  return byteLength(uid) > uidBytesMax ? [tooLong(path, uidBytesMax)] : [];
 }
 
 function validateLifetime({ signerName, maxExpirationSeconds: seconds }: Spec): FieldError[] {

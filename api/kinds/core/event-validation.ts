@@ -1,6 +1,6 @@
 /** Event validation is lenient in core/v1 and strict in events.k8s.io/v1. */
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { byteLength, isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Event as CoreEvent } from '../../types/core-v1.ts';
 import type { Event } from '../../types/events-v1.ts';
@@ -25,7 +25,7 @@ interface Common {
 
 function validateText(value: string, path: string, max: number, needed: boolean): FieldError[] {
   const errors = needed && value === '' ? [required(path)] : [];
-  return value.length > max ? [...errors, invalid(path, '', `can have at most ${max} characters`)] : errors;
+  return byteLength(value) > max ? [...errors, invalid(path, '', `can have at most ${max} characters`)] : errors;
 }
 
 function validateCommon(event: Common): FieldError[] {
