@@ -32,7 +32,7 @@ function failingRecorder(test: Test, failures: ApiError[], clock = hurriedClock)
   test.teardown(() => recorder.stop());
   const record = (reason: string): void => recorder.event(pods, { metadata: { name: 'a' } }, 'Normal', reason, '');
   const written = (): string[] => [...stored.values()].map(({ reason, count }) => `${reason} x${count}`);
-  return { recorder, record, written };
+  return { recorder, record, stored, written };
 }
 
 const cases: Record<string, [failures: ApiError[], expected: string[]]> = {
@@ -60,4 +60,11 @@ void t.test('a recorder stops without waiting for its next retry', async (t) => 
   await eventually('the write has failed', () => failures.length === 0);
   await recorder.stop();
   t.strictSame(written(), []);
+});
+
+void t.test('a long message is not cut inside a character', async (t) => {
+  const { recorder, stored } = failingRecorder(t, []);
+  recorder.event(pods, { metadata: { name: 'a' } }, 'Normal', 'Long', `${'a'.repeat(1023)}😀`);
+  await eventually('the event is written', () => stored.size === 1);
+  t.equal([...stored.values()][0]?.message, 'a'.repeat(1023));
 });

@@ -3,6 +3,7 @@ import type { Event } from '../api/types/core-v1.ts';
 import { BoundedQueue } from '../base/bounded-queue.ts';
 import { elapsedMs, rfc3339, sleep, systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
+import { truncated } from '../base/text/truncated.ts';
 import { isAlreadyExists, isNotFound, isOutage, messageOf } from './api-errors.ts';
 import { apiVersionOf, events } from './resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
@@ -128,7 +129,7 @@ class Recorder implements EventRecorder {
       },
       type,
       reason,
-      message: message.slice(0, 1024),
+      message: truncated(message, 1024),
       source: { component, host },
       reportingComponent: component,
       reportingInstance: host ?? '',

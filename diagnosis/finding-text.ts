@@ -1,6 +1,7 @@
 import { grouped } from '../base/grouped.ts';
 import { counted } from '../base/text/counted.ts';
 import { printable } from '../base/readable-log.ts';
+import { truncated } from '../base/text/truncated.ts';
 import { ageText } from './model/age.ts';
 import type { EventNote } from './model/causes/cause.ts';
 import { abbreviatedList } from './model/causes/cluster-view.ts';
@@ -15,7 +16,7 @@ const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
 /** Truncates a line, and makes it safe to print: strings from the cluster must not inject escape sequences. */
 const clean = (line: string): string =>
-  printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line).replaceAll('\t', '    '));
+  printable(plainText(line.length > lineMax ? `${truncated(line, lineMax)}…` : line).replaceAll('\t', '    '));
 
 /** Returns a heading with indented lines below it, or nothing if `lines` is empty. */
 export const section = (title: string, lines: readonly string[]): string[] =>
@@ -24,7 +25,7 @@ export const section = (title: string, lines: readonly string[]): string[] =>
 /** Formats the last `eventsMax` events in chronological order: `3s ago  Warning  Unhealthy  Liveness probe failed`. */
 export const eventLines = (events: readonly EventNote[], nowMs: number): string[] =>
   events
-    .toSorted((a, b) => a.lastAt.localeCompare(b.lastAt))
+    .toSorted((a, b) => a.lastAt.localeCompare(b.lastAt, 'en'))
     .slice(-eventsMax)
     .map(({ lastAt, isWarning, reason, message, count }) => {
       const text = `${message.replaceAll('\n', ' ')}${count > 1 ? ` (${count} times)` : ''}`;

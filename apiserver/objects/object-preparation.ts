@@ -18,6 +18,7 @@ import type { ObjectPlace } from './object-write.ts';
 import { writtenVersionOf, type ResourceEntry } from '../registry/resource-entry.ts';
 import { toStored } from './stored-version.ts';
 import type { WriteContext } from '../../api/kinds/write-context.ts';
+import { truncatedToBytes } from '../../base/text/truncated.ts';
 import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
 
 const generatedNameLengthMax = 63;
@@ -25,9 +26,9 @@ const suffixLength = 5;
 /** The maximum attempts to allocate a Service's addresses and ports; another API server may take them first. */
 const allocateTriesMax = 64;
 
-/** Returns a name that begins with `generateName`, shortened so that the result has at most 63 characters. */
+/** Returns a name that begins with `generateName`, shortened so that the result has at most 63 bytes. */
 export const generatedName = (base: string): string =>
-  base.slice(0, generatedNameLengthMax - suffixLength) + nameSuffix(suffixLength);
+  truncatedToBytes(base, generatedNameLengthMax - suffixLength) + nameSuffix(suffixLength);
 
 /** The preparation steps that are already done for an object. */
 export interface Prepared {
@@ -208,7 +209,7 @@ export function checkName(
 /**
  * True if the resourceVersion is empty or "0". kubeadm writes "0" to replace the cluster's DNS Service unconditionally.
  */
-const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
+const isAnyVersion = (resourceVersion: string | undefined): boolean => /^0*$/.test(resourceVersion ?? '');
 
 /** Checks that the resourceVersion and uid in the request, if set, match the stored object (optimistic concurrency). */
 export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined, current: KubeObject): void {

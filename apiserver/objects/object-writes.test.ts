@@ -13,6 +13,7 @@ import { changeObject } from './change-object.ts';
 import { createObject } from './create-object.ts';
 import { deleteObject } from './delete-object.ts';
 import { getObject } from './get-object.ts';
+import { checkVersion, generatedName } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 import { replaceObject } from './replace-object.ts';
 import { Storages } from './storages.ts';
@@ -140,4 +141,20 @@ void t.test('a duplicate owner reference is dropped with a warning, even if it h
     t.strictSame(object.metadata?.ownerReferences, [controller, other]);
   }
   t.match(warnings, [/duplicate entries.*: 2$/, /duplicate entries.*: 2$/]);
+});
+
+void t.test('a generated name has at most 63 bytes, and only whole characters', async (t) => {
+  const prefixes = [
+    ['a'.repeat(70), 'a'.repeat(58)],
+    ['é'.repeat(70), 'é'.repeat(29)],
+    [`${'a'.repeat(57)}😀`, 'a'.repeat(57)],
+  ] as const;
+  for (const [given, kept] of prefixes) t.equal(generatedName(given).slice(0, -5), kept);
+});
+
+void t.test('only an empty or zero resourceVersion makes an update unconditional', async (t) => {
+  const check = (resourceVersion: string) => () =>
+    checkVersion(configmaps, { resourceVersion }, { metadata: { resourceVersion: '7' } });
+  for (const version of ['', '0', '00']) t.doesNotThrow(check(version), `"${version}"`);
+  for (const version of [' ', '\n', '0x0', '0.0', '-0']) t.throws(check(version), StatusError, `"${version}"`);
 });

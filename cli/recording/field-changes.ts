@@ -1,4 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
+import { truncated } from '../../base/text/truncated.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -6,7 +7,7 @@ const textMax = 80;
 function textOf(value: unknown): string {
   if (value === undefined) return 'none';
   const text = JSON.stringify(value);
-  return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
+  return text.length > textMax ? `${truncated(text, textMax)}…` : text;
 }
 
 /** Converts a list to a map if its items have a unique key, such as a condition's type or a container's name. */

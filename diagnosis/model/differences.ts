@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import { largeIntegerOf } from '../../api/meta/large-integer.ts';
 import { isObject } from '../../base/json-object.ts';
+import { truncated } from '../../base/text/truncated.ts';
 import type { AnyObject } from './object.ts';
 
 /** One step of a path: a field, or a list item that is identified by its name, type or position. */
@@ -44,7 +45,7 @@ function yamlValue(value: Value): string {
     : typeof value === 'string' && value !== ''
       ? value
       : JSON.stringify(value);
-  return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
+  return text.length > textMax ? `${truncated(text, textMax)}…` : text;
 }
 
 /** Cuts the common start off two long strings, so that their first difference is within `textMax`. */
@@ -126,7 +127,7 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
   const owners = ((object.metadata?.managedFields ?? []) as readonly Owner[]).filter(({ fieldsV1 }) =>
     owns(fieldsV1, steps),
   );
-  return owners.sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))[0]?.manager;
+  return owners.sort((a, b) => (b.time ?? '').localeCompare(a.time ?? '', 'en'))[0]?.manager;
 }
 
 /** Returns the fields that differ, with status fields last. Skips fields that change with every write. */

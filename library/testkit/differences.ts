@@ -1,9 +1,10 @@
 import { isObject } from '../../base/json-object.ts';
+import { truncated } from '../../base/text/truncated.ts';
 
 const textMax = 200;
 function textOf(value: unknown): string {
   const text = JSON.stringify(value) ?? 'absent';
-  return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
+  return text.length > textMax ? `${truncated(text, textMax)}…` : text;
 }
 
 /** The fields of a Secret that can contain its values. `kubectl apply` copies them into an annotation. */

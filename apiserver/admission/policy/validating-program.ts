@@ -4,6 +4,7 @@ import { runtimeType, type CelValue } from '../../../api/cel/values.ts';
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { compileExpression, environmentOf, type Expression } from '../../../api/cel/admission-environment.ts';
+import { truncatedToBytes } from '../../../base/text/truncated.ts';
 import { Budget, budgetMax, OutOfBudget, runExpression } from '../expression-budget.ts';
 import type { Subject } from '../evaluation.ts';
 import { compileConditions, conditionsHold, type CompiledConditions } from '../match-conditions.ts';
@@ -86,7 +87,7 @@ const annotationsOf = ({ annotations, ignoresErrors }: ValidatingProgram, lookup
     }
     const { value } = outcome;
     if (typeof value === 'string') {
-      const text = value.trim().slice(0, annotationBytesMax);
+      const text = truncatedToBytes(value.trim(), annotationBytesMax);
       if (text !== '') result.push({ key, value: text, error: '' });
     } else if (value !== null) {
       const type = runtimeType(value).toString();

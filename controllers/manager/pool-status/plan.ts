@@ -12,6 +12,7 @@ import type {
   ResourcePoolStatusRequestSpec,
   ResourcePoolStatusRequestStatus,
 } from '../../../api/types/resource-v1alpha3.ts';
+import { truncatedToBytes } from '../../../base/text/truncated.ts';
 import { selects } from '../device-taint-eviction/plan.ts';
 import { devicePools, type DevicePool } from './device-pool.ts';
 import { partitionSummary } from './partition-summary.ts';
@@ -51,7 +52,7 @@ function statusOf(
     allocatedDevices: inUse.size,
     availableDevices: Math.max(0, devices.length - inUse.size - unavailableDevices),
     unavailableDevices,
-    ...(problem !== undefined && { validationError: problem.slice(0, errorBytesMax) }),
+    ...(problem !== undefined && { validationError: truncatedToBytes(problem, errorBytesMax) }),
     ...(problem === undefined && typeof partitions === 'object' && { partitionSummary: partitions }),
     ...(typeof shareable === 'object' && { shareableSummary: shareable }),
   };
