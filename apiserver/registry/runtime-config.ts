@@ -8,7 +8,7 @@ const groupKeys: ReadonlySet<string> = new Set(['api/all', 'api/ga', 'api/beta',
 export function readRuntimeConfig(parts: readonly string[]): Map<string, boolean> {
   const settings = new Map<string, boolean>();
   for (const part of parts) {
-    const [name = '', value = 'true'] = part.split('=').map((each) => each.trim());
+    const [name = '', value = 'true'] = part.split(/=(.*)/s).map((each) => each.trim());
     const key = name === 'api/v1' ? 'v1' : name;
     if (value !== 'true' && value !== 'false') throw new UserError(`runtime-config invalid value ${part}`);
     const [group = '', version] = key.split('/');

@@ -26,7 +26,7 @@ function readRanges(header: string): readonly MediaRange[] {
       const [type = '', ...rest] = text.split(';').map((part) => part.trim());
       const parameters = Object.fromEntries(
         rest.map((part) => {
-          const [key = '', value = ''] = part.split('=');
+          const [key = '', value = ''] = part.split(/=(.*)/s);
           return [key.trim(), value.trim().replace(/^"(.*)"$/, '$1')];
         }),
       );

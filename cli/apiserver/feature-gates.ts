@@ -117,7 +117,7 @@ export function readFeatureGates(texts: readonly string[]): FeatureGates {
   const notices: Notice[] = [];
   const chosen = new Map<Feature, boolean>();
   for (const part of texts) {
-    const [name = '', value = ''] = part.split('=').map((each) => each.trim());
+    const [name = '', value = ''] = part.split(/=(.*)/s).map((each) => each.trim());
     if (!part.includes('=')) throw invalidArgument('feature-gates', part, `missing bool value for ${name}`);
     const isWanted = goBoolean(value.toLowerCase());
     if (isWanted === undefined) {

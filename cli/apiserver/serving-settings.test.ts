@@ -57,3 +57,14 @@ void t.test('a client CA bundle that contains the front proxy CA causes a warnin
   t.equal(warns(`--client-ca-file=${bundle}`, '--requestheader-allowed-names=proxy'), false);
   t.equal(warns(`--client-ca-file=${client.cert}`), false);
 });
+
+void t.test('the names in --tls-sni-cert-key may contain IPv6 addresses', async (t) => {
+  const folder = t.testdir();
+  const { cert, key } = await selfSigned(folder, ['example.com'], 1);
+  const { values } = readApiserverFlags([
+    '--etcd-servers=http://127.0.0.1:2379',
+    `--cert-dir=${folder}`,
+    `--tls-sni-cert-key=${cert},${key}:fd00::1,example.org`,
+  ]);
+  t.strictSame((await servingTlsFrom(values)).sni?.[0]?.names, ['fd00::1', 'example.org']);
+});

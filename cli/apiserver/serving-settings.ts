@@ -50,7 +50,7 @@ interface SniFiles extends KeyPair {
 
 /** Parses a value of --tls-sni-cert-key: `cert,key` or `cert,key:name1,name2`. */
 function sniFiles(text: string): SniFiles {
-  const [files = '', names] = text.split(':');
+  const [files = '', names] = text.split(/:(.*)/s);
   const [cert, key, ...rest] = files.split(',').map((part) => part.trim());
   if (!cert || !key || rest.length > 0) {
     throw invalidArgument('tls-sni-cert-key', text, 'expected comma separated certificate and key file paths');

@@ -7,7 +7,7 @@ import { featureGates } from './foreign-flags.ts';
 export function readFeatureGates(text: string, notices: Notice[] = []): Map<string, boolean> {
   const gates = new Map<string, boolean>();
   for (const part of text.split(',').filter((each) => each.trim() !== '')) {
-    const [name = '', value = ''] = part.split('=').map((each) => each.trim());
+    const [name = '', value = ''] = part.split(/=(.*)/s).map((each) => each.trim());
     const known = Object.hasOwn(featureGates, name) ? featureGates[name] : undefined;
     if (known === undefined) throw new UserError(`--feature-gates: unrecognized feature gate: ${name}`);
     const on = goBoolean(value);

@@ -28,7 +28,7 @@ function conditionText({ type, status, reason, message }: StatusCondition): stri
  * not hold; undefined if it holds. A condition from an earlier generation does not count.
  */
 function missesCondition(object: Conditioned, wanted: string): string | undefined {
-  const [type = '', status = 'True'] = wanted.split('=');
+  const [type = '', status = 'True'] = wanted.split(/=(.*)/s);
   const conditions = object.status?.conditions ?? [];
   const found = conditions.find((condition) => equalsIgnoringCase(condition.type, type));
   if (found === undefined) {
