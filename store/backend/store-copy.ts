@@ -62,7 +62,7 @@ async function readIn<T>(copy: string, store: string, read: (backend: Backend) =
       await backend.close();
     }
   } catch (error) {
-    if (error instanceof Error) error.message = error.message.replaceAll(copy, store);
+    if (error instanceof Error) error.message = error.message.replaceAll(copy, () => store);
     throw error;
   } finally {
     remove(copy);
