@@ -60,7 +60,7 @@ export async function openSource(text: string): Promise<ImageSource> {
   });
   const child = spawn(engine, ['save', text], { stdio: ['ignore', 'pipe', 'pipe'] });
   let stderrTail = '';
-  child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderrTail = (stderrTail + text).slice(-2000)));
   const saved = async (): Promise<void> => {
     const [code] = await once(child, 'close');
     if (code !== 0) throw new UserError(`${engine} save ${text} failed: ${stderrTail.trim() || `status ${code}`}`);

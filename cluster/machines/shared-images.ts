@@ -139,7 +139,7 @@ async function load(stream: Socket, { alias }: Archive): Promise<void> {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   let stderrTail = '';
-  child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderrTail = (stderrTail + text).slice(-2000)));
   pipeline(stream, child.stdin).catch(() => {}); // the child process reports a truncated archive
   const [code] = await once(child, 'close').finally(() => stream.destroy());
   if (code !== 0)

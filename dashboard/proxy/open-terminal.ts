@@ -87,7 +87,7 @@ export const openTerminal =
       socket.once('close', () => resolve());
       socket.once('unexpected-response', (_request, response) => {
         let body = '';
-        response.on('data', (chunk: Buffer) => (body += String(chunk)));
+        response.setEncoding('utf8').on('data', (text: string) => (body += text));
         response.on('close', () => reject(new Error(messageIn(body) ?? `HTTP ${response.statusCode ?? ''}`)));
       });
       socket.on('error', reject);

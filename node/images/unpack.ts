@@ -46,8 +46,8 @@ function startTar(
   const [program = 'tar', ...args] = asRoot(['tar', ...tarArgs]);
   const tar = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env: tarEnvironment() });
   let complaint = '';
-  tar.stderr.on('data', (text: Buffer) => {
-    if (complaint.length < complaintBytesMax) complaint += text.toString();
+  tar.stderr.setEncoding('utf8').on('data', (text: string) => {
+    if (complaint.length < complaintBytesMax) complaint += text;
   });
   // ignore write errors: tar's exit status and messages report why it stopped reading
   tar.stdin.on('error', () => {});

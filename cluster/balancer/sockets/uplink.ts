@@ -82,7 +82,7 @@ export class Uplink {
     this.#child = child;
     const startedMs = systemClock.monotonicMs();
     let stderrTail = '';
-    child.stderr.on('data', (chunk: Buffer) => (stderrTail = (stderrTail + chunk.toString()).slice(-1000)));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderrTail = (stderrTail + text).slice(-1000)));
     child.stdin.on('error', () => {});
     child.once('error', () => {});
     child.once('close', (code) => {

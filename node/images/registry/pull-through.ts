@@ -23,7 +23,7 @@ export async function pullThrough(socketPath: string, request: PullRequest): Pro
   let answer = '';
   try {
     socket.write(`${JSON.stringify(request)}\n`);
-    for await (const chunk of socket) answer += String(chunk);
+    for await (const text of socket.setEncoding('utf8')) answer += text;
   } catch (error) {
     const reason = `cannot reach this machine's balancer, which pulls images for its nodes: ${messageOf(error)}`;
     throw new ImageError('unavailable', reason, { cause: error });

@@ -81,12 +81,17 @@ function getOnce(isSecure: boolean, options: RequestOptions & { host: string; po
   return new Promise((resolve, reject) => {
     const request = httpGet({ ...options, defaultPort: isSecure ? 443 : 80, createConnection }, (response) => {
       const { statusCode: status = 0, headers } = response;
-      let body = '';
+      const chunks: Buffer[] = [];
+      let bytes = 0;
       const answered = (): void => {
-        const isCut = !response.complete && body.length < bodyBytesMax;
-        resolve({ status, location: headers.location, body, isCut });
+        const isCut = !response.complete && bytes < bodyBytesMax;
+        resolve({ status, location: headers.location, body: Buffer.concat(chunks).toString(), isCut });
       };
-      response.on('data', (chunk: Buffer) => (body += chunk.toString()).length >= bodyBytesMax && response.destroy());
+      response.on('data', (chunk: Buffer) => {
+        chunks.push(chunk);
+        bytes += chunk.length;
+        if (bytes >= bodyBytesMax) response.destroy();
+      });
       response.once('close', answered);
       request.prependListener('error', answered);
     });

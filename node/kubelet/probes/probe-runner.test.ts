@@ -221,3 +221,16 @@ void t.test('a redirect to another host is a success with a warning', async (t) 
     output: 'Probe terminated redirects, Response body: moved',
   });
 });
+
+void t.test('an HTTP probe decodes a character that spans two chunks', async (t) => {
+  const server = createServer((_, response) => {
+    response.writeHead(300);
+    for (const byte of Buffer.from('é日😀')) response.write(Buffer.of(byte));
+    response.end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const { output } = await realProbeRunner(cri)({ httpGet: { port }, timeoutSeconds: 30 }, target, 'liveness');
+  t.equal(output, 'Probe terminated redirects, Response body: é日😀');
+});

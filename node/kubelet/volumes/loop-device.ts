@@ -54,8 +54,8 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
   const holder = spawn('sh', ['-c', script, 'sh', file], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   let device = '';
   let problem = '';
-  holder.stdout.on('data', (text: Buffer) => (device += text.toString()));
-  holder.stderr.on('data', (text: Buffer) => (problem += text.toString()));
+  holder.stdout.setEncoding('utf8').on('data', (text: string) => (device += text));
+  holder.stderr.setEncoding('utf8').on('data', (text: string) => (problem += text));
   await Promise.all([once(holder, 'spawn'), once(holder.stdout, 'close')]);
   if (!device.endsWith('\n')) throw new Error(`cannot create a loop device for ${file}: ${problem.trim()}`);
   holder.unref();
