@@ -76,6 +76,6 @@ export async function readCluster(client: KubeClient, namespace: string): Promis
         unread.push({ kind: id, reason: messageOf(error) });
       });
   });
-  unread.sort((a, b) => a.kind.localeCompare(b.kind));
+  unread.sort((a, b) => a.kind.localeCompare(b.kind, 'en'));
   return { record, unread, knows: (kind, wanted) => listedIn.get(kind) === '' || listedIn.get(kind) === wanted };
 }

@@ -41,7 +41,7 @@ function electionsOf({ replicas }: ClusterStatus): Election[] {
       if (!byTerm.has(id) || change.leader === name) byTerm.set(id, change);
     }
   }
-  return [...byTerm.values()].sort((a, b) => b.at.localeCompare(a.at) || b.term - a.term).slice(0, electionsMax);
+  return [...byTerm.values()].sort((a, b) => b.at.localeCompare(a.at, 'en') || b.term - a.term).slice(0, electionsMax);
 }
 
 function haltedOf({ nodes, fleet, machines = [] }: ClusterStatus): HaltedNodes[] {

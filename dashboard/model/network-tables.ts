@@ -24,7 +24,9 @@ function endpointRows(namespace: string, slices: readonly EndpointSlice[]): Rela
       };
     }),
   );
-  return rows.sort((a, b) => b.level.localeCompare(a.level) || a.title.localeCompare(b.title, 'en', { numeric: true }));
+  return rows.sort(
+    (a, b) => b.level.localeCompare(a.level, 'en') || a.title.localeCompare(b.title, 'en', { numeric: true }),
+  );
 }
 
 function peerText({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer): string {

@@ -81,7 +81,7 @@ export class ApiAccess {
         verbs,
         isCustom: !isBuiltIn(group),
       }))
-      .sort((a, b) => a.kind.localeCompare(b.kind) || a.group.localeCompare(b.group));
+      .sort((a, b) => a.kind.localeCompare(b.kind, 'en') || a.group.localeCompare(b.group, 'en'));
     return this.#known;
   }
 }

@@ -18,6 +18,6 @@ export const findObjects =
         rank: rank + (owners.length > 0 ? 0.3 : 0) - (brief.level === 'bad' ? 0.2 : 0),
       });
     }
-    ranked.sort((a, b) => a.rank - b.rank || a.found.link.name.localeCompare(b.found.link.name));
+    ranked.sort((a, b) => a.rank - b.rank || a.found.link.name.localeCompare(b.found.link.name, 'en'));
     await send(ranked.slice(0, foundMax).map(({ found }) => found));
   };

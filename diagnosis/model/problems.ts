@@ -108,5 +108,7 @@ export function problemsOf(all: readonly Broken[]): Problem[] {
       },
     ];
   });
-  return problems.sort((a, b) => rankOf(a) - rankOf(b) || b.since.localeCompare(a.since) || a.id.localeCompare(b.id));
+  return problems.sort(
+    (a, b) => rankOf(a) - rankOf(b) || b.since.localeCompare(a.since, 'en') || a.id.localeCompare(b.id, 'en'),
+  );
 }

@@ -79,6 +79,6 @@ export class EventNotes {
   about(uid: string, atMs = Infinity): EventNote[] {
     const notes = [...(this.#notesOf(uid)?.values() ?? [])];
     const known = atMs === Infinity ? notes : notes.filter(({ lastAt }) => Date.parse(lastAt) <= atMs);
-    return known.sort((a, b) => a.lastAt.localeCompare(b.lastAt));
+    return known.sort((a, b) => a.lastAt.localeCompare(b.lastAt, 'en'));
   }
 }
