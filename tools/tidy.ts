@@ -51,6 +51,21 @@ const rules: readonly Rule[] = [
     what: 'takes a lack of file descriptors for a missing file; use base/system/read-or-empty.ts',
     except: (file) => !isShipped(file),
   },
+  {
+    pattern: /\.localeCompare\([^(),]*\)/,
+    what: "the order depends on the machine's locale; pass 'en'",
+    except: outsideProduct,
+  },
+  {
+    pattern: /\[[^,[\]]+, [^,.[\]]+\] = \S+\.split\('='\)/,
+    what: 'drops the text after a second "="; split at /=(.*)/s',
+    except: outsideProduct,
+  },
+  {
+    pattern: /\+(= | )(String\(chunk\)|(chunk|text)\.toString\(\))|\$\{chunk\.toString\(\)\}/,
+    what: 'breaks a character that spans two chunks; use setEncoding, or decode all chunks at once',
+    except: outsideProduct,
+  },
   { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {
