@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { countCalls } from '../../base/testing/effort.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -57,4 +58,21 @@ void t.test('a stop before the names are loaded causes no unhandled rejection', 
   await names.stop();
   await setImmediate();
   t.equal(names.isSynced, false);
+});
+
+void t.test('queries that wait for the names add no callback to the promise of the first load', async (t) => {
+  const api = new FakeApiServer([services, endpointSlices]);
+  const client = createKubeClient({ servers: [await api.listen()] });
+  const names = new KnownNames(client, silentLog);
+  t.teardown(async () => {
+    await names.stop();
+    await client.close();
+    await api.close();
+  });
+  const waits: Promise<boolean>[] = [];
+  t.equal(
+    countCalls(names.synced, 'then', () => waits.push(names.ready(), names.ready())),
+    0,
+  );
+  t.strictSame(await Promise.all(waits), [true, true]);
 });

@@ -4,6 +4,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Log } from '../../base/log.ts';
 import { systemClock } from '../../base/clock.ts';
 import { memoized } from '../../base/memoized.ts';
+import { Waiters } from '../../base/time/waiters.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
@@ -66,6 +67,8 @@ export class KnownNames implements NameSource {
   readonly #factory: InformerFactory;
   readonly services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
+  /** the queries that wait for `synced`. A callback on that promise would stay in memory during a whole API outage */
+  readonly #queries = new Waiters();
   /** resolves when all names are loaded */
   readonly synced: Promise<void>;
   isSynced = false;
@@ -88,19 +91,14 @@ export class KnownNames implements NameSource {
     this.#slices.addHandlers(handlers);
     this.#factory.start();
     this.synced = this.#factory.synced().then(() => void (this.isSynced = true));
-    this.synced.catch(() => {}); // an early `stop()` rejects it, and not every caller awaits it
+    const wake = (): void => this.#queries.wakeAll();
+    this.synced.then(wake, wake); // an early `stop()` rejects it, and not every caller awaits it
   }
 
   /** Resolves with false if the names are not loaded in time. */
   async ready(): Promise<boolean> {
-    if (this.isSynced) return true;
-    let cancel = (): void => {};
-    const late = new Promise<boolean>((resolve) => {
-      cancel = systemClock.after(readyWithinMs, () => resolve(false));
-    });
-    const isReady = await Promise.race([this.synced.then(() => true), late]);
-    cancel();
-    return isReady;
+    if (!this.isSynced) await this.#queries.wait(readyWithinMs, systemClock);
+    return this.isSynced;
   }
 
   service(namespace: string, name: string): Service | undefined {

@@ -1,5 +1,6 @@
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { Waiters } from '../../../base/time/waiters.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { endpointSlices, ingresses, services } from '../../../client/resources.ts';
@@ -17,6 +18,9 @@ export class RecentObjects {
   readonly #client: KubeClient;
   readonly #log: Log;
   #informers: InformerFactory | undefined;
+  #isSynced = false;
+  /** the requests that wait for the first lists. Unlike callbacks on a promise, they are removed when they give up */
+  readonly #requests = new Waiters();
   #cancelIdleTimer = (): void => {};
 
   constructor(client: KubeClient, log: Log) {
@@ -28,15 +32,20 @@ export class RecentObjects {
   async get(signal: AbortSignal): Promise<NamedObjects> {
     this.#cancelIdleTimer();
     this.#cancelIdleTimer = systemClock.after(idleMs, () => void this.stop());
-    this.#informers ??= new InformerFactory(this.#client, { log: this.#log });
-    const factory = this.#informers;
+    const isFirst = this.#informers === undefined;
+    const factory = (this.#informers ??= new InformerFactory(this.#client, { log: this.#log }));
     const known = { services: factory.informer(services), ingresses: factory.informer(ingresses) };
-    factory.start();
-    const late = new Promise<never>((_resolve, reject) => {
-      signal.addEventListener('abort', () => reject(new Error('no API server answers')), { once: true });
-    });
-    await Promise.race([factory.synced(), late]);
+    if (isFirst) void this.#start(factory);
+    if (!this.#isSynced) await this.#requests.wait(idleMs, systemClock, signal);
+    if (!this.#isSynced) throw new Error('no API server answers');
     return { services: known.services.lister.list(), ingresses: known.ingresses.lister.list() };
+  }
+
+  async #start(factory: InformerFactory): Promise<void> {
+    factory.start();
+    await factory.synced().catch(() => {}); // rejects only after `stop`
+    this.#isSynced = this.#informers === factory;
+    this.#requests.wakeAll();
   }
 
   /** Reads the objects directly from the API server, because the informers may lag behind. */
@@ -57,6 +66,7 @@ export class RecentObjects {
     this.#cancelIdleTimer();
     const informers = this.#informers;
     this.#informers = undefined;
+    this.#isSynced = false;
     await informers?.stop();
   }
 }
