@@ -3,7 +3,12 @@ import { podRangesOf } from '../../../api/pods/pod-ranges.ts';
 import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
 import type { Route } from '../provider.ts';
 
-const same = (a: Route) => (b: Route) => a.node === b.node && a.cidr === b.cidr;
+const idOf = ({ node, cidr }: Route): string => `${node} ${cidr}`;
+
+function without(routes: readonly Route[], others: readonly Route[]): Route[] {
+  const ids = new Set(others.map(idOf));
+  return routes.filter((route) => !ids.has(idOf(route)));
+}
 
 export interface RoutePlan {
   readonly create: readonly Route[];
@@ -21,8 +26,8 @@ export function planRoutes(
 ): RoutePlan {
   const wanted = nodes.flatMap((node) => podRangesOf(node).map((cidr) => ({ node: node.metadata?.name ?? '', cidr })));
   return {
-    create: wanted.filter((route) => !routes.some(same(route))),
-    delete: routes.filter((route) => isOurs(route.cidr) && !wanted.some(same(route))),
+    create: without(wanted, routes),
+    delete: without(routes, wanted).filter(({ cidr }) => isOurs(cidr)),
   };
 }
 
