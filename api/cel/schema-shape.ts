@@ -125,7 +125,7 @@ const stringShape = (node: SchemaNode): Shape => {
       return scalar('dateTime', timestampType, node, 32, 21);
     default: {
       const choices = (node.enum ?? []).filter((value) => typeof value === 'string');
-      const enumMax = choices.length === 0 ? longest : Math.max(...choices.map((choice) => choice.length));
+      const enumMax = choices.length === 0 ? longest : choices.reduce((max, { length }) => Math.max(max, length), 0);
       // the size bound is in bytes, but maxLength counts code points, which have up to four bytes each
       return scalar('string', stringType, node, length === undefined ? enumMax : length * 4, stringBytesMin);
     }

@@ -61,3 +61,9 @@ void t.test('a schema that names a member of Object.prototype gets the usual err
   const items = { type: 'object', properties: { name: { type: 'string' } } };
   t.match(errorsOf({ ...list, items }), [{ detail: /^entries must all be names of item properties$/ }]);
 });
+
+void t.test('a CRD with a rule may have more enum values than a call can have arguments', async (t) => {
+  const code = { type: 'string', enum: Array.from({ length: 140_000 }, (_, i) => i.toString(36)) };
+  const root = { properties: { code }, 'x-kubernetes-validations': [{ rule: "self.code != 'a'" }] };
+  t.strictSame(validateDefinition(definition(root, [])), []);
+});

@@ -54,3 +54,9 @@ void t.test('readSaved finds the chains and hooks of an earlier process, so that
   );
   t.end();
 });
+
+void t.test('restoreScript removes more chains than a call can have arguments', (t) => {
+  const nat = new Map(Array.from({ length: 70_000 }, (_, i) => [`KUORUM-${i}`, []]));
+  t.ok(restoreScript({ ...noRules, nat }, noRules, {}, Infinity).endsWith('-X KUORUM-69999\nCOMMIT\n'));
+  t.end();
+});

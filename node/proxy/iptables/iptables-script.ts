@@ -79,7 +79,7 @@ export function restoreScript(
         bytes = 0;
       }
       if (bytes === 0 && out.at(-1) !== `*${table}`) out.push(`*${table}`);
-      out.push(...lines);
+      for (const line of lines) out.push(line);
       bytes += size;
     };
     for (const [chain, rules] of after[table]) {
