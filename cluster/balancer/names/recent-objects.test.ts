@@ -20,7 +20,7 @@ void t.test('a request that gives up on the first lists leaves no waiter in the 
   const impatient = new AbortController();
   let refused: Promise<unknown> = Promise.resolve();
   t.equal(
-    countCalls(InformerFactory.prototype, 'synced', () => (refused = objects.get(impatient.signal))),
+    countCalls(InformerFactory.prototype, 'synced', () => void (refused = objects.get(impatient.signal))),
     0,
   );
   impatient.abort();
