@@ -15,5 +15,5 @@ export function setOwn(target: Record<string, unknown>, key: string, value: unkn
 }
 
 /** Returns the key's own value, never an inherited one. */
-export const getOwn = (target: Record<string, unknown>, key: string): unknown =>
-  Object.hasOwn(target, key) ? target[key] : undefined;
+export const getOwn = <T>(target: Readonly<Record<string, T>> | undefined, key: string): T | undefined =>
+  target !== undefined && Object.hasOwn(target, key) ? target[key] : undefined;

@@ -1,10 +1,9 @@
-/** JSON patch (RFC 6902). */
-import jsonpatch from 'fast-json-patch';
-import type { Operation } from 'fast-json-patch';
+/** JSON patch (RFC 6902). A path finds only own keys, so `constructor` and `__proto__` are ordinary keys. */
 import { isObject } from '../../base/json-object.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { goJsonType } from '../codec/strict.ts';
-import { clone } from '../meta/clone.ts';
+import { clone, getOwn, setOwn } from '../meta/clone.ts';
+import { deepEqual } from '../meta/deep-equal.ts';
 import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '../meta/status.ts';
 
 /** the maximum number of operations in one patch */
@@ -17,62 +16,105 @@ const copiedLengthMax = 3 * 1024 * 1024;
 
 const unescaped = (part: string): string => part.replaceAll('~1', '/').replaceAll('~0', '~');
 
-const fromEnd = /\/-\d+(\/|$)/;
 const isInside = (path: string, outer: string): boolean => path !== outer && path.startsWith(`${outer}/`);
 
-/**
- * Resolves negative list indexes, which Kubernetes supports: `/spec/containers/-1` is the last item, and
- * adding there appends. In a list of three items, `/list/-1` becomes `/list/2`, or `/list/3` for an `add` operation.
- */
-function resolveNegativeIndexes(document: unknown, pointer: string, adds: boolean): string {
-  if (!fromEnd.test(pointer)) return pointer;
-  const parts = pointer.split('/');
-  let value = document;
-  for (let i = 1; i < parts.length; i++) {
-    const part = parts[i] ?? '';
-    if (Array.isArray(value) && /^-\d+$/.test(part)) {
-      const index = value.length + (adds && i === parts.length - 1 ? 1 : 0) + Number(part);
-      if (index < 0) throw new RangeError('the index is before the start of the list');
-      parts[i] = String(index);
-    }
-    const key = unescaped(parts[i] ?? '');
-    value =
-      (isObject(value) || Array.isArray(value)) && Object.hasOwn(value, key)
-        ? (value as Record<string, unknown>)[key]
-        : undefined;
+/** The document has nothing at a path. */
+class MissingPath extends Error {}
+
+/** Holds the document, so that the empty path has a parent like any other path. */
+type Root = { document?: unknown };
+
+/** The object or list that a path ends in, and the path's last key. */
+interface Place {
+  readonly parent: unknown;
+  readonly key: string;
+}
+
+/** Converts a key to a list index. `-` is the end. Kubernetes also supports negative indexes: -1 is the last place. */
+function indexOf(list: readonly unknown[], key: string, adds = false): number {
+  if (key === '-') return list.length;
+  if (!/^-?\d+$/.test(key)) throw new RangeError('a list index must be an integer');
+  const index = key.startsWith('-') ? list.length + (adds ? 1 : 0) + Number(key) : Number(key);
+  if (index < 0) throw new RangeError('the index is before the start of the list');
+  return index;
+}
+
+/** Returns undefined if the parent has no such key. Throws if the parent is missing, too. */
+function valueAt({ parent, key }: Place): unknown {
+  if (Array.isArray(parent)) return parent[indexOf(parent, key)];
+  if (isObject(parent)) return getOwn(parent, key);
+  throw new MissingPath();
+}
+
+function placeOf(root: Root, pointer: string): Place {
+  const [first, ...keys] = pointer.split('/');
+  if (first !== '') throw new RangeError('a path must start with "/"');
+  let place: Place = { parent: root, key: 'document' };
+  for (const key of keys) place = { parent: valueAt(place), key: unescaped(key) };
+  return place;
+}
+
+function add({ parent, key }: Place, value: unknown): void {
+  if (isObject(parent)) return setOwn(parent, key, clone(value));
+  if (!Array.isArray(parent)) throw new MissingPath();
+  const index = indexOf(parent, key, true);
+  if (index > parent.length) throw new RangeError('the index is after the end of the list');
+  parent.splice(index, 0, clone(value));
+}
+
+function existingAt(place: Place): unknown {
+  const value = valueAt(place);
+  if (value === undefined) throw new MissingPath();
+  return value;
+}
+
+function remove(place: Place): void {
+  const { parent, key } = place;
+  existingAt(place);
+  if (Array.isArray(parent)) parent.splice(indexOf(parent, key), 1);
+  else delete (parent as Record<string, unknown>)[key];
+}
+
+/** Kubernetes' library treats a key that an object lacks as null: `replace` succeeds, and so does a `test` for null. */
+function replace(place: Place, value: unknown): void {
+  const { parent, key } = place;
+  if (!Array.isArray(parent)) return add(place, value);
+  existingAt(place);
+  parent[indexOf(parent, key)] = clone(value);
+}
+
+function test(place: Place, value: unknown): void {
+  const found = isObject(place.parent) ? (valueAt(place) ?? null) : valueAt(place);
+  if (!deepEqual(found, value)) throw new RangeError('Test operation failed');
+}
+
+const withValue = { add, replace, test };
+
+/** Changes the document in place. Returns the size of the value that the operation copies, in characters of JSON. */
+function applyOperation(root: Root, { op, path, from, value }: Record<string, unknown>): number {
+  if (typeof path !== 'string') throw new RangeError('the operation has no path');
+  if (op === 'copy' || op === 'move') {
+    if (typeof from !== 'string') throw new RangeError('the operation has no `from`');
+    const source = placeOf(root, from);
+    const taken = existingAt(source);
+    if (op === 'move' && isInside(path, from)) throw new RangeError('cannot move a value into itself');
+    if (op === 'move') remove(source);
+    add(placeOf(root, path), taken);
+    return op === 'copy' ? JSON.stringify(taken).length : 0;
   }
-  return parts.join('/');
-}
-
-/**
- * True if the pointer names a key that its parent object lacks. Kubernetes' library treats the missing value as null:
- * `replace` succeeds, and so does a `test` for null.
- */
-function isAbsentMember(document: unknown, pointer: string): boolean {
-  const end = pointer.lastIndexOf('/');
-  if (end < 0) return false;
-  const parent: unknown = jsonpatch.getValueByPointer(document, pointer.slice(0, end));
-  return isObject(parent) && !Object.hasOwn(parent, unescaped(pointer.slice(end + 1)));
-}
-
-function withResolvedPath(document: unknown, operation: Operation): Operation {
-  const own = clone(operation);
-  if (!isObject(own) || typeof own.path !== 'string') return own;
-  own.path = resolveNegativeIndexes(document, own.path, own.op === 'add');
-  return own.op === 'replace' && isAbsentMember(document, own.path) ? { ...own, op: 'add' } : own;
+  if (op === 'remove') remove(placeOf(root, path));
+  else if (op !== 'add' && op !== 'replace' && op !== 'test') throw new RangeError('unknown operation');
+  else if (value === undefined) throw new RangeError('the operation has no value');
+  else withValue[op](placeOf(root, path), value);
+  return 0;
 }
 
 /** Says why an operation failed. For a missing path, it uses the words of Kubernetes' library. */
-function failureOf(operation: unknown, error: unknown): string {
-  const { op, path } = isObject(operation) ? operation : {};
-  const isMissing =
-    error instanceof TypeError || (error instanceof Error && /CANNOT_ADD|UNRESOLVABLE/.test(error.name));
+function failureOf({ op, path }: Record<string, unknown>, error: unknown): string {
   const where = JSON.stringify(path);
-  // keep only the first line of fast-json-patch's message, because the rest contains the whole document
-  const why = isMissing
-    ? `doc is missing path: ${where}: missing value`
-    : `${where}: ${messageOf(error).split('\n')[0]}`;
-  return `${String(op)} operation does not apply: ${why}`;
+  const why =
+    error instanceof MissingPath ? `doc is missing path: ${where}: missing value` : `${where}: ${messageOf(error)}`;
+  return `${typeof op === 'string' ? op : JSON.stringify(op)} operation does not apply: ${why}`;
 }
 
 /**
@@ -93,27 +135,16 @@ export function applyJsonPatch(
       `The allowed maximum operations in a JSON patch is ${operationsMax}, got ${patch.length}`,
     );
   }
-  let result = clone(document);
+  const root: Root = { document: clone(document) };
   let copied = 0;
-  for (let operation of patch as Operation[]) {
+  for (const item of patch) {
+    const operation = isObject(item) ? item : {};
     try {
-      // convert `copy` and `move` to `add`, because fast-json-patch clones the whole document to validate them
-      if ((operation.op === 'copy' || operation.op === 'move') && typeof operation.from === 'string') {
-        const from = resolveNegativeIndexes(result, operation.from, false);
-        const value: unknown = jsonpatch.getValueByPointer(result, from);
-        if (operation.op === 'copy') copied += JSON.stringify(value ?? null).length;
-        else if (isInside(operation.path, from)) throw new RangeError('cannot move a value into itself');
-        else jsonpatch.applyOperation(result, { op: 'remove', path: from }, true);
-        if (copied > copiedLengthMax) throw new RangeError('the copy operations exceed the size limit');
-        operation = { op: 'add', path: operation.path, value };
-      }
-      operation = withResolvedPath(result, operation);
-      const isNullTest = operation.op === 'test' && operation.value === null;
-      if (isNullTest && isAbsentMember(result, operation.path)) continue;
-      result = jsonpatch.applyOperation(result, operation, true, true, true).newDocument;
+      copied += applyOperation(root, operation);
+      if (copied > copiedLengthMax) throw new RangeError('the copy operations exceed the size limit');
     } catch (error) {
       throw refuse(failureOf(operation, error));
     }
   }
-  return result;
+  return root.document ?? null;
 }
