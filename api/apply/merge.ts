@@ -3,7 +3,7 @@
  * The result shares unchanged parts with the object, so that later comparisons can skip them by identity.
  */
 import { isObject } from '../../base/json-object.ts';
-import { setOwn } from '../meta/clone.ts';
+import { getOwn, setOwn } from '../meta/clone.ts';
 import { isEmptyValue } from './compare.ts';
 import { itemElement } from './list-items.ts';
 import type { PathElement } from './path-element.ts';
@@ -30,14 +30,11 @@ function mergeMaps(left: unknown, right: unknown, schema: MapSchema, leaf: unkno
     if (value !== undefined) setOwn(merged, key, value);
     isChanged ||= value === undefined || value !== ofLeft;
   };
-  for (const key in mapLeft) add(key, mapLeft[key], valueOf(mapRight, key));
-  for (const key in mapRight) if (valueOf(mapLeft, key) === undefined) add(key, undefined, mapRight[key]);
+  for (const key in mapLeft) add(key, mapLeft[key], getOwn(mapRight, key));
+  for (const key in mapRight) if (getOwn(mapLeft, key) === undefined) add(key, undefined, mapRight[key]);
   if (!isChanged) return mapLeft;
   return isEmptyValue(merged) ? undefined : merged;
 }
-
-const valueOf = (map: Record<string, unknown> | undefined, key: string): unknown =>
-  map !== undefined && Object.hasOwn(map, key) ? map[key] : undefined;
 
 interface Indexed {
   readonly elements: readonly PathElement[];

@@ -1,5 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
-import { getOwn } from '../meta/clone.ts';
+import { getOwn, setOwn } from '../meta/clone.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { goTypeOf } from '../apply/typed-error.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
@@ -28,10 +28,10 @@ export function setAtPath(object: Record<string, unknown>, path: string, value: 
   for (const part of parts) {
     const own = getOwn(at, part);
     const next = isObject(own) ? own : {};
-    at[part] = next;
+    setOwn(at, part, next);
     at = next;
   }
-  at[last] = value;
+  setOwn(at, last, value);
 }
 
 /** Returns an error if the value at the path has the wrong type; undefined if it is valid or missing. */

@@ -1,4 +1,5 @@
 /** Applies the body of a PATCH request (JSON, merge or strategic merge patch) to an object. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { isObject } from '../../base/json-object.ts';
 import { decodePatched, duplicateFields, fieldWarnings, invalidPatch } from '../codec/body.ts';
 import type { CustomKind } from '../crd/custom-kind.ts';
@@ -15,11 +16,11 @@ import { applyStrategicPatch } from './strategic.ts';
 
 export type PatchKind = 'json' | 'merge' | 'strategic';
 
-export const patchMediaTypes: Readonly<Record<string, PatchKind>> = {
+export const patchMediaTypes = lookupTable<PatchKind>({
   'application/json-patch+json': 'json',
   'application/merge-patch+json': 'merge',
   'application/strategic-merge-patch+json': 'strategic',
-};
+});
 
 const utf8 = new TextDecoder('utf-8');
 

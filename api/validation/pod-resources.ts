@@ -1,4 +1,5 @@
 /** Validates pod-level resources and resource claims. */
+import { getOwn } from '../meta/clone.ts';
 import { duplicate, forbidden, invalid, notFound, required, type FieldError } from '../meta/field-error.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { aggregateResources } from '../pods/pod-quantities.ts';
@@ -10,13 +11,13 @@ function validateConsistency(spec: PodSpec, path: string): FieldError[] {
   const { requests = {}, limits = {} } = spec.resources ?? {};
   const errors: FieldError[] = [];
   for (const [name, sum] of aggregateResources(spec, 'requests')) {
-    const text = requests[name];
+    const text = getOwn(requests, name);
     if (text === undefined || compareQuantities(sum, parseQuantity(text)) <= 0) continue;
     const why = `must be greater than or equal to aggregate container requests of ${formatQuantity(sum)}`;
     errors.push(invalid(`${path}.requests[${name}]`, text, why));
   }
   for (const [name, sum] of aggregateResources(spec, 'limits')) {
-    const text = limits[name];
+    const text = getOwn(limits, name);
     if (!name.startsWith('hugepages-') || text === undefined) continue;
     if (compareQuantities(sum, parseQuantity(text)) <= 0) continue;
     const why = `must be greater than or equal to aggregate container limits of ${formatQuantity(sum)}`;
@@ -24,7 +25,7 @@ function validateConsistency(spec: PodSpec, path: string): FieldError[] {
   }
   for (const [i, container] of (spec.containers ?? []).entries()) {
     for (const [name, own] of Object.entries(container.resources?.limits ?? {})) {
-      const text = limits[name];
+      const text = getOwn(limits, name);
       if (text === undefined || compareQuantities(parseQuantity(own), parseQuantity(text)) <= 0) continue;
       const why = `must be less than or equal to pod limits of ${text}`;
       errors.push(invalid(`${path}.containers[${i}][${name}].limits`, own, why));

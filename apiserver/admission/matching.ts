@@ -1,4 +1,5 @@
 /** Matches requests against the rules, selectors and match policies of webhooks and admission policies. */
+import { setOwn } from '../../api/meta/clone.ts';
 import { apiVersionOf } from '../../api/schema/schema.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import { newNotFound } from '../../api/meta/status.ts';
@@ -144,5 +145,5 @@ export const inVersion = async (object: KubeObject, from: ResourceEntry, to: Res
 export const replaceContents = (target: KubeObject, next: KubeObject): void => {
   if (target === next) return;
   for (const key of Object.keys(target)) delete target[key];
-  Object.assign(target, next);
+  for (const key of Object.keys(next)) setOwn(target, key, next[key]);
 };

@@ -1,3 +1,4 @@
+import { getOwn, setOwn } from '../../api/meta/clone.ts';
 import { withFields } from '../../base/with-fields.ts';
 import { randomUUID } from 'node:crypto';
 import { rfc3339 } from '../../base/clock.ts';
@@ -149,8 +150,9 @@ function dropDisabled(
 }
 
 function keepField(object: KubeObject, old: KubeObject, field: string): void {
-  if (old[field] === undefined) delete object[field];
-  else object[field] = old[field];
+  const value = getOwn(old, field);
+  if (value === undefined) delete object[field];
+  else setOwn(object, field, value);
 }
 
 function withoutMetadata(object: KubeObject): KubeObject {

@@ -1,4 +1,4 @@
-import { setOwn } from '../../meta/clone.ts';
+import { getOwn, setOwn } from '../../meta/clone.ts';
 import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
@@ -30,14 +30,14 @@ const isMore = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && b !== undefined && compareQuantities(parseQuantity(a), parseQuantity(b)) > 0;
 
 function validateRatio(name: string, limit: LimitRangeItem, path: string): FieldError[] {
-  const text = limit.maxLimitRequestRatio?.[name];
+  const text = getOwn(limit.maxLimitRequestRatio, name);
   if (text === undefined) return [];
   const at = `${path}.maxLimitRequestRatio[${name}]`;
   const ratio = parseQuantity(text);
   const errors: FieldError[] = [];
   if (compareQuantities(ratio, quantityOf(1n)) < 0) errors.push(invalid(at, text, `ratio ${text} is less than 1`));
-  const min = limit.min?.[name];
-  const max = limit.max?.[name];
+  const min = getOwn(limit.min, name);
+  const max = getOwn(limit.max, name);
   if (min === undefined || max === undefined) return errors;
   const low = parseQuantity(min);
   const high = parseQuantity(max);
@@ -53,10 +53,10 @@ function validateRatio(name: string, limit: LimitRangeItem, path: string): Field
 /** Checks that the min, max and default values of one resource are consistent. */
 function validateOrder(name: string, limit: LimitRangeItem, path: string): FieldError[] {
   const ofPod = limit.type === 'Pod';
-  const min = limit.min?.[name];
-  const max = limit.max?.[name];
-  const defaultLimit = ofPod ? undefined : limit.default?.[name];
-  const request = ofPod ? undefined : limit.defaultRequest?.[name];
+  const min = getOwn(limit.min, name);
+  const max = getOwn(limit.max, name);
+  const defaultLimit = ofPod ? undefined : getOwn(limit.default, name);
+  const request = ofPod ? undefined : getOwn(limit.defaultRequest, name);
   const errors: FieldError[] = [];
   const refuse = (list: List, value: string | undefined, why: string): void =>
     void errors.push(invalid(`${path}.${list}[${name}]`, value, why));

@@ -1,4 +1,5 @@
 /** Validates the attribute that gives the type of a device's partition, such as `gpu.example.com/profile`. */
+import { getOwn } from '../../meta/clone.ts';
 import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isDns1123Subdomain, regexMessage } from '../../meta/names.ts';
 import type { Device, DeviceAttribute, ResourceSliceSpec } from '../../types/resource-v1.ts';
@@ -13,7 +14,8 @@ const idBytesMax = 32;
  * attribute without the domain.
  */
 export const namedAttribute = (driver: string, { attributes }: Device, name: string): DeviceAttribute | undefined =>
-  attributes?.[name] ?? (name.startsWith(`${driver}/`) ? attributes?.[name.slice(driver.length + 1)] : undefined);
+  getOwn(attributes, name) ??
+  (name.startsWith(`${driver}/`) ? getOwn(attributes, name.slice(driver.length + 1)) : undefined);
 
 export function validateIdentifier(id: string, path: string): FieldError[] {
   if (new RegExp(`^${identifier}$`).test(id)) return [];

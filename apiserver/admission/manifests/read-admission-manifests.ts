@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { decodeBody } from '../../../api/codec/body.ts';
 import { staticSuffix } from '../../../api/kinds/admissionregistration/static-names.ts';
 import { applyDefaults } from '../../../api/kinds/apply-defaults.ts';
@@ -76,7 +77,7 @@ export function readAdmissionManifests(
   for (const { path, text } of files) {
     for (const given of objectsIn(text, path)) {
       const where = `${path}: ${given.kind} ${nameOf(given)}`;
-      const resource = given.apiVersion === apiVersion ? resources[given.kind] : undefined;
+      const resource = given.apiVersion === apiVersion ? getOwn(resources, given.kind) : undefined;
       if (resource === undefined) {
         throw new Error(`${where}: only ${Object.keys(resources).join(' and ')} of ${apiVersion} are allowed here`);
       }
