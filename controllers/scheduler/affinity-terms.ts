@@ -22,7 +22,7 @@ function selectorOf(term: PodAffinityTerm, owner: Pod): LabelMatcher {
   const merged = new Set(selector.requirements.map(({ key }) => key));
   const extra = (keys: readonly string[] | undefined, operator: 'in' | 'notin'): Requirement[] =>
     (keys ?? [])
-      .filter((key) => labels[key] !== undefined && !merged.has(key))
+      .filter((key) => Object.hasOwn(labels, key) && !merged.has(key))
       .map((key) => ({ key, operator, values: [labels[key] ?? ''] }));
   return narrowed(selector, [...extra(term.matchLabelKeys, 'in'), ...extra(term.mismatchLabelKeys, 'notin')]);
 }

@@ -32,6 +32,7 @@ export interface PodInfo {
 export interface NodeInfo {
   readonly node: Node;
   readonly name: string;
+  /** has no inherited keys, so plugins can index it with any topology key */
   readonly labels: Readonly<Record<string, string>>;
   readonly allocatable: Amounts;
   readonly requested: Readonly<Record<string, number>>;

@@ -1,3 +1,4 @@
+import { getOwn } from '../../api/meta/clone.ts';
 import { matcherOfSelector, type LabelMatcher } from '../../api/meta/labels.ts';
 import { compareQuantities, parseQuantity, type Quantity } from '../../api/meta/quantity.ts';
 import { claimNamesOf, ephemeralClaimName } from '../../api/pods/pod-references.ts';
@@ -120,7 +121,7 @@ export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | un
 function isInTopology({ metadata }: Node, { allowedTopologies = [] }: StorageClass): boolean {
   if (allowedTopologies.length === 0) return true;
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(metadata?.labels?.[key] ?? '')),
+    matchLabelExpressions.every(({ key, values }) => values.includes(getOwn(metadata?.labels, key) ?? '')),
   );
 }
 

@@ -2,7 +2,10 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import type { CloudProvider, ProviderContext } from '../provider.ts';
 
 /** Each rack is a zone. */
-const racks: Readonly<Record<string, string>> = { 'node-1': 'rack-a', 'node-2': 'rack-b' };
+const racks = new Map([
+  ['node-1', 'rack-a'],
+  ['node-2', 'rack-b'],
+]);
 /** The network routes these addresses to the nodes. */
 const pool = Array.from({ length: 50 }, (_, i) => `192.0.2.${i + 1}`);
 
@@ -26,11 +29,11 @@ export default function myProvider({ services, log }: ProviderContext): CloudPro
   return {
     name: 'racks',
     instances: {
-      exists: async ({ metadata }) => (metadata?.name ?? '') in racks,
+      exists: async ({ metadata }) => racks.has(metadata?.name ?? ''),
       isShutDown: async () => false,
       async metadata({ metadata }) {
         const name = metadata?.name ?? '';
-        const zone = racks[name];
+        const zone = racks.get(name);
         return zone === undefined ? undefined : { providerId: `racks://${zone}/${name}`, zone, addresses: [] };
       },
     },

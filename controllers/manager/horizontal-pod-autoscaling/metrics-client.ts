@@ -1,4 +1,5 @@
 /** Reads metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io. */
+import { getOwn } from '../../../api/meta/clone.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { decodeMetricsList, quantityIn, type ResourceMetrics } from '../../../client/usage/resource-metrics.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
@@ -37,7 +38,7 @@ const milliOf = (quantity: unknown): bigint => millisOf(quantityIn(quantity));
 /** Returns the summed usage of all containers, or that of the named one. Undefined if any of them has no metrics. */
 function sampleOf(pod: ResourceMetrics, resource: string, container: string | undefined): Sample | undefined {
   const counted = (pod.containers ?? []).filter(({ name }) => container === undefined || name === container);
-  const amounts = counted.map(({ usage }) => usage?.[resource]);
+  const amounts = counted.map(({ usage }) => getOwn(usage, resource));
   if (counted.length === 0 || amounts.includes(undefined)) return undefined;
   const value = amounts.reduce<bigint>((sum, amount) => sum + milliOf(amount), 0n);
   return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window ?? '0s') ?? 0 };

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
 import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { aggregateResources } from '../../../api/pods/pod-quantities.ts';
@@ -7,7 +8,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefined {
   const requests = spec?.resources?.requests;
   if (spec === undefined || requests === undefined || Object.keys(requests).length === 0) return undefined;
-  const own = requests[resource];
+  const own = getOwn(requests, resource);
   const amount = own === undefined ? aggregateResources(spec, 'requests').get(resource) : parseQuantity(own);
   if (amount === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${metadata?.name}`);
   return millisOf(amount);
@@ -25,7 +26,7 @@ export function requestOf(pod: Pod, resource: string, only: string | undefined):
   const counted = only === undefined ? all : all.filter(({ name }) => name === only);
   if (only !== undefined && counted.length === 0) throw new Error(`container ${only} not found in Pod ${podName}`);
   return counted.reduce((sum, { name, resources }) => {
-    const amount = resources?.requests?.[resource];
+    const amount = getOwn(resources?.requests, resource);
     if (amount === undefined) throw new Error(`missing request for ${resource} in container ${name} of Pod ${podName}`);
     return sum + millisOf(parseQuantity(amount));
   }, 0n);

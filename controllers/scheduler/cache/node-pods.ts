@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { amountsOf } from '../../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { NodeInfo, PodInfo } from '../framework.ts';
@@ -11,7 +12,7 @@ function addTo(sums: Record<string, number>, amounts: Readonly<Record<string, nu
 /** A node and its pods, which can be added and removed. */
 export class NodePods implements NodeInfo {
   node: Node = {};
-  labels: Record<string, string> = {};
+  labels = lookupTable<string>({});
   allocatable: Record<string, number> = {};
   readonly name: string;
   readonly requested: Record<string, number> = {};
@@ -36,7 +37,7 @@ export class NodePods implements NodeInfo {
 
   setNode(node: Node): void {
     this.node = node;
-    this.labels = node.metadata?.labels ?? {};
+    this.labels = lookupTable(node.metadata?.labels ?? {});
     this.allocatable = amountsOf(node.status?.allocatable ?? node.status?.capacity);
   }
 

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import type { FilterPlugin, ScorePlugin } from '../framework.ts';
 import { defaultProfile, type Profile } from '../profile.ts';
 import { knownPlugins, type ConfiguredPlugin } from './plugin-arguments.ts';
@@ -94,7 +95,7 @@ function configuredPlugins(profile: Section, ignored: readonly string[]): (name:
   for (const config of profile.sections('pluginConfig')) {
     const name = config.text('name', '');
     if (args.has(name)) config.fail('name', `duplicate value "${name}"`);
-    if (!knownPlugins[name]) config.fail('name', `plugin "${name}" takes no arguments in Kuorum`);
+    if (!getOwn(knownPlugins, name)) config.fail('name', `plugin "${name}" takes no arguments in Kuorum`);
     const section = config.section('args');
     const kind = section.text('kind', `${name}Args`);
     section.raw('apiVersion');

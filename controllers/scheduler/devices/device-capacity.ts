@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { compareQuantities, isWhole, parseQuantity, type Quantity } from '../../../api/meta/quantity.ts';
 import { addLists } from '../../../api/meta/quantity-list.ts';
 import type {
@@ -62,7 +63,9 @@ export function capacityFor(
   const offered = device.capacity ?? {};
   const asked = request?.requests ?? {};
   if (Object.keys(asked).some((name) => !Object.hasOwn(offered, name))) return undefined;
-  const takes = new Map(Object.entries(offered).map(([name, capacity]) => [name, taken(asked[name], capacity)]));
+  const takes = new Map(
+    Object.entries(offered).map(([name, capacity]) => [name, taken(getOwn(asked, name), capacity)]),
+  );
   const negative = [...takes.values()].some(({ nano }) => nano < 0n);
   if (negative) throw new Error('capacity value is negative');
   let total: Capacity = takes;

@@ -24,7 +24,7 @@ interface Constraint {
 
 const selectorOf = ({ labelSelector, matchLabelKeys = [] }: TopologySpreadConstraint, pod: Pod): LabelMatcher => {
   const labels = pod.metadata?.labels ?? {};
-  const keys = matchLabelKeys.filter((key) => labels[key] !== undefined);
+  const keys = matchLabelKeys.filter((key) => Object.hasOwn(labels, key));
   return narrowed(
     matcherOfSelector(labelSelector),
     keys.map((key) => ({ key, operator: '=', values: [labels[key] ?? ''] })),
