@@ -1,5 +1,6 @@
 import { openSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { lookupTable } from './lookup-table.ts';
 import { pino, type Level, type Logger } from 'pino';
 import { LineWriter } from './line-writer.ts';
 import { messageOf } from './message-of.ts';
@@ -17,7 +18,7 @@ export interface Log {
 /** `json` is for programs, `text` for people */
 export type LogFormat = 'json' | 'text';
 
-const streams: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
+const streams = lookupTable({ default: 2, stderr: 2, stdout: 1 });
 
 const writers = new Map<string, LineWriter>();
 

@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { getOwn } from '../../api/meta/clone.ts';
 import { isManifestName } from '../../api/codec/manifest-objects.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import type { Deployment } from '../../api/types/apps-v1.ts';
@@ -117,7 +118,7 @@ async function envIn(setup: readonly Manifest[], account: string | undefined, no
   const deployment = ownDeployment(setup, account);
   if (deployment === undefined) return {};
   const env = await deploymentEnv(deployment, setup, note);
-  const overridden = Object.keys(env).filter((name) => (process.env[name] ?? env[name]) !== env[name]);
+  const overridden = Object.keys(env).filter((name) => (getOwn(process.env, name) ?? env[name]) !== env[name]);
   if (overridden.length > 0)
     note(`your environment overrides ${overridden.join(', ')} of Deployment ${deployment.metadata?.name}`);
   return env;

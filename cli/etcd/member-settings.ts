@@ -17,7 +17,7 @@ export function urlsOf(flag: string, texts: readonly string[]): string[] {
 
 /** `a=http://h:1,a=http://h:2,b=http://h:3` → a: two URLs, b: one */
 export function parseInitialCluster(text: string): Record<string, string[]> {
-  const members: Record<string, string[]> = {};
+  const members = Object.create(null) as Record<string, string[]>; // a member may be named `constructor`
   const seen = new Set<string>();
   for (const part of text.split(',').map((each) => each.trim())) {
     if (part === '') continue;

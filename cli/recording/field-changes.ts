@@ -1,3 +1,4 @@
+import { getOwn } from '../../api/meta/clone.ts';
 import { isObject } from '../../base/json-object.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -36,5 +37,5 @@ export function fieldChanges(before: unknown, after: unknown, path = ''): string
   const [old, now] = [before, after].map((value) => (Array.isArray(value) ? keyed(value) : value));
   if (!isObject(old) || !isObject(now)) return [`${path}: ${textOf(before)} → ${textOf(after)}`];
   const fields = new Set([...Object.keys(old), ...Object.keys(now)]);
-  return [...fields].flatMap((field) => fieldChanges(old[field], now[field], joined(path, field)));
+  return [...fields].flatMap((field) => fieldChanges(getOwn(old, field), getOwn(now, field), joined(path, field)));
 }

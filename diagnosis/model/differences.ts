@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { getOwn } from '../../api/meta/clone.ts';
 import { largeIntegerOf } from '../../api/meta/large-integer.ts';
 import { isObject } from '../../base/json-object.ts';
 import type { AnyObject } from './object.ts';
@@ -87,7 +88,7 @@ function compare(before: Value, after: Value, steps: readonly Step[], report: Re
   if (before === after) return;
   if (isObject(before) && isObject(after)) {
     for (const field of new Set([...Object.keys(before), ...Object.keys(after)])) {
-      compare(before[field], after[field], [...steps, { field }], report);
+      compare(getOwn(before, field), getOwn(after, field), [...steps, { field }], report);
     }
   } else if (Array.isArray(before) && Array.isArray(after)) compareLists(before, after, steps, report);
   else if (JSON.stringify(before) !== JSON.stringify(after)) report(steps, before, after);

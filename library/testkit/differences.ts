@@ -1,3 +1,4 @@
+import { getOwn } from '../../api/meta/clone.ts';
 import { isObject } from '../../base/json-object.ts';
 
 const textMax = 200;
@@ -40,7 +41,7 @@ export function differences(actual: unknown, expected: unknown, path = '', isSec
   }
   if (isObject(expected) && isObject(actual)) {
     return Object.entries(expected).flatMap(([field, value]) =>
-      differences(actual[field], value, nameOf(path, field), isSecret),
+      differences(getOwn(actual, field), value, nameOf(path, field), isSecret),
     );
   }
   if (Array.isArray(expected) && expected.length === 0) {

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { grouped } from '../../../base/grouped.ts';
 import type { Fault, PastState, Run, Watched, Write, WriteFault } from '../run.ts';
 import type { Step } from '../steps.ts';
@@ -71,7 +72,7 @@ function writeCases(run: Run, naming: Naming): TestCase[] {
   });
 }
 
-const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined => run.steps[step]?.turns[kind];
+const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined => getOwn(run.steps[step]?.turns, kind);
 
 function staleCases(run: Run, step: number, { objects }: Step): TestCase[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);

@@ -50,7 +50,8 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Operator
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
   const { data = {} } = before as { data?: object };
   // ignore Secret entries with certificates or private keys, because operators generate new ones at each start
-  const isKey = (path: string): boolean => /^data\.(?!.*\.(crt|key|pem)$)/.test(path) && path.slice(5) in data;
+  const isKey = (path: string): boolean =>
+    /^data\.(?!.*\.(crt|key|pem)$)/.test(path) && Object.hasOwn(data, path.slice(5));
   return kind === 'Secret' && paths.some(isKey) ? 'rekeyed' : undefined;
 }
 

@@ -1,3 +1,4 @@
+import { setOwn } from '../../../api/meta/clone.ts';
 import { homePath } from './home-path.ts';
 import { isStringOrStrings, isWrittenMap, type TreeRule } from './rule.ts';
 
@@ -13,7 +14,7 @@ export const flagMap: TreeRule<FlagMap> = {
     const value: Record<string, string | readonly string[]> = {};
     for (const [name, given] of Object.entries(written)) {
       if (!isStringOrStrings(given)) return { problem: `has a map for ${name}; write a string or a list of strings` };
-      value[name.replace(/^--/, '').toLowerCase()] = given;
+      setOwn(value, name.replace(/^--/, '').toLowerCase(), given);
     }
     return { value };
   },

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
@@ -65,7 +66,8 @@ function requestCause(
   return firstCause(spec?.metrics, ({ resource }) => {
     if (resource?.target.type !== 'Utilization' || pod?.resources !== undefined) return undefined;
     const lacking = pod?.containers.find(
-      ({ resources }) => (resources?.requests?.[resource.name] ?? resources?.limits?.[resource.name]) === undefined,
+      ({ resources }) =>
+        (getOwn(resources?.requests, resource.name) ?? getOwn(resources?.limits, resource.name)) === undefined,
     );
     return (
       lacking &&

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { nodeSelectionOf } from '../../../api/pods/node-selection.ts';
 import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
@@ -147,7 +148,7 @@ function resourceCause(pod: Pod, resource: string, all: readonly Node[]): Cause 
 /** Returns why a pod's nodeSelector and node affinity select no node; undefined if they select one. */
 export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
   if (nodes.some(nodeSelectionOf(pod))) return undefined;
-  const valuesOf = (key: string): string[] => nodes.flatMap(({ metadata }) => metadata?.labels?.[key] ?? []);
+  const valuesOf = (key: string): string[] => nodes.flatMap(({ metadata }) => getOwn(metadata?.labels, key) ?? []);
   const [key, value] = Object.entries(pod.spec?.nodeSelector ?? {}).find(([k, v]) => !valuesOf(k).includes(v)) ?? [];
   if (key !== undefined) {
     const why =

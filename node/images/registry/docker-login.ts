@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
@@ -87,7 +88,8 @@ async function askHelper(name: string, key: string): Promise<PullAuth | undefine
 
 async function loginFrom(config: DockerConfig, registry: string, repository: string): Promise<PullAuth | undefined> {
   const key = registry === 'docker.io' ? dockerHubKey : registry;
-  const helper = config.credHelpers?.[key] ?? config.credHelpers?.[registry] ?? config.credsStore;
+  const helpers = lookupTable(config.credHelpers ?? {});
+  const helper = helpers[key] ?? helpers[registry] ?? config.credsStore;
   const login = helper ? await askHelper(helper, key) : undefined;
   return login ?? loginIn(config, `${registry}/${repository}`);
 }

@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import type { ImageReference } from '../reference.ts';
 import type { HostSettings, RegistryHosts } from './hosts-file.ts';
 
@@ -27,7 +28,7 @@ export interface Endpoint {
 }
 
 /** Docker Hub's API host differs from its name in image references. */
-const hosts: Readonly<Record<string, string>> = { 'docker.io': 'registry-1.docker.io' };
+const hosts = lookupTable({ 'docker.io': 'registry-1.docker.io' });
 
 export const isLoopback = ({ hostname }: URL): boolean =>
   hostname === 'localhost' ||

@@ -1,3 +1,4 @@
+import { getOwn } from '../../../api/meta/clone.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import { amountIn, thresholdsOf } from '../eviction/thresholds.ts';
@@ -34,7 +35,7 @@ export function nodeResources(machine: Machine, settings: KubeletSettings, given
   const capacity = capacityOf(machine, { pods: String(podsMax), ...given });
   const allocatable = Object.entries(capacity).map(([name, quantity]) => {
     const whole = amountOf(name, quantity);
-    const reserved = [kubeReserved, systemReserved].map((list) => amountOf(name, list[name] ?? '0'));
+    const reserved = [kubeReserved, systemReserved].map((list) => amountOf(name, getOwn(list, name) ?? '0'));
     const taken = reserved.reduce((sum, amount) => sum + amount, evictionReserve(settings, name, whole));
     return [name, taken === 0 ? quantity : quantityOf(name, Math.max(0, whole - taken))];
   });

@@ -1,3 +1,4 @@
+import { setOwn } from '../../../../api/meta/clone.ts';
 import type { CSIPersistentVolumeSource, PersistentVolumeClaim, Pod } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../../../api/types/storage-v1.ts';
 import { rfc3339 } from '../../../../base/time/rfc3339.ts';
@@ -74,7 +75,7 @@ async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSou
     const account = pod.spec?.serviceAccountName || 'default';
     const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: { name, uid } });
     if (token === undefined) throw new MissingSourceError(`service account "${account}" has no token`);
-    tokens[audience] = { token, expirationTimestamp: tokenExpiry(token) };
+    setOwn(tokens, audience, { token, expirationTimestamp: tokenExpiry(token) });
   }
   return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
 }
