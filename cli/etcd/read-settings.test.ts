@@ -97,7 +97,7 @@ void t.test('booleans and numbers accept Go’s syntax, and lists may contain sp
   const cluster = ['--name=a', `--initial-cluster=a= ${a}, b=${b}`, `--initial-advertise-peer-urls=${a}`];
   const options = memberSettings(readSettings([...urls, ...cluster], {}));
   t.strictSame(options.listenClientUrls, [a, b], 'each URL once');
-  t.strictSame(options.initialCluster, { a: [a], b: [b] });
+  t.strictSame({ ...options.initialCluster }, { a: [a], b: [b] });
   t.end();
 });
 
@@ -220,10 +220,13 @@ void t.test('no flag is defined twice, old names map to existing flags and gates
 });
 
 void t.test('parseInitialCluster groups the URLs by member name', (t) => {
-  t.strictSame(parseInitialCluster('a=http://h:1,a=http://h:2,b=http://h:3'), {
-    a: ['http://h:1', 'http://h:2'],
-    b: ['http://h:3'],
-  });
+  t.strictSame(
+    { ...parseInitialCluster('a=http://h:1,a=http://h:2,b=http://h:3') },
+    {
+      a: ['http://h:1', 'http://h:2'],
+      b: ['http://h:3'],
+    },
+  );
   t.throws(() => parseInitialCluster('a'), { message: /"a" is not name=URL/ });
   t.end();
 });
