@@ -1,4 +1,5 @@
 /** Creates the APIService objects for this server's own APIs. */
+import { getOwn } from '../../api/meta/clone.ts';
 import type { APIService, APIServiceSpec } from '../../api/types/apiregistration-v1.ts';
 import { groupOrder } from '../../api/kinds/groups.ts';
 import { builtInGroups } from '../../api/kinds/lookup.ts';
@@ -25,7 +26,7 @@ export function localPriorities(group: string, version: string): Priorities {
   const usual = version.includes('alpha') ? 1 : version.includes('beta') ? 9 : 15;
   const { priority = group === excludedGroup ? excludedGroupPriority : definedGroupPriority, versions } =
     groupOrder[group] ?? {};
-  return { groupPriorityMinimum: priority, versionPriority: versions?.[version] ?? usual };
+  return { groupPriorityMinimum: priority, versionPriority: getOwn(versions, version) ?? usual };
 }
 
 /** Returns a name such as `v1.apps`, or `v1.` for the core group. */
