@@ -55,11 +55,11 @@ function placeOf(root: Root, pointer: string): Place {
 }
 
 function add({ parent, key }: Place, value: unknown): void {
-  if (isObject(parent)) return setOwn(parent, key, clone(value));
+  if (isObject(parent)) return setOwn(parent, key, value);
   if (!Array.isArray(parent)) throw new MissingPath();
   const index = indexOf(parent, key, true);
   if (index > parent.length) throw new RangeError('the index is after the end of the list');
-  parent.splice(index, 0, clone(value));
+  parent.splice(index, 0, value);
 }
 
 function existingAt(place: Place): unknown {
@@ -80,7 +80,7 @@ function replace(place: Place, value: unknown): void {
   const { parent, key } = place;
   if (!Array.isArray(parent)) return add(place, value);
   existingAt(place);
-  parent[indexOf(parent, key)] = clone(value);
+  parent[indexOf(parent, key)] = value;
 }
 
 function test(place: Place, value: unknown): void {
@@ -99,13 +99,13 @@ function applyOperation(root: Root, { op, path, from, value }: Record<string, un
     const taken = existingAt(source);
     if (op === 'move' && isInside(path, from)) throw new RangeError('cannot move a value into itself');
     if (op === 'move') remove(source);
-    add(placeOf(root, path), taken);
+    add(placeOf(root, path), op === 'copy' ? clone(taken) : taken);
     return op === 'copy' ? JSON.stringify(taken).length : 0;
   }
   if (op === 'remove') remove(placeOf(root, path));
   else if (op !== 'add' && op !== 'replace' && op !== 'test') throw new RangeError('unknown operation');
   else if (value === undefined) throw new RangeError('the operation has no value');
-  else withValue[op](placeOf(root, path), value);
+  else withValue[op](placeOf(root, path), clone(value));
   return 0;
 }
 
