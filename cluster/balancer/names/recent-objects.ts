@@ -44,7 +44,8 @@ export class RecentObjects {
   async #start(factory: InformerFactory): Promise<void> {
     factory.start();
     await factory.synced().catch(() => {}); // rejects only after `stop`
-    this.#isSynced = this.#informers === factory;
+    if (this.#informers !== factory) return;
+    this.#isSynced = true;
     this.#requests.wakeAll();
   }
 
@@ -67,6 +68,7 @@ export class RecentObjects {
     const informers = this.#informers;
     this.#informers = undefined;
     this.#isSynced = false;
+    this.#requests.wakeAll();
     await informers?.stop();
   }
 }
