@@ -100,7 +100,7 @@ export function normalize(value: unknown, withManagedFields = false): unknown {
     else if (key === 'description' && typeof item === 'string') entries.push([key, item.replaceAll(/\s+/g, ' ')]);
     else if (key === 'columnDefinitions' && Array.isArray(item))
       entries.push([key, item.map((column) => normalize(column))]);
-    else if (varying[key] !== undefined && item !== '' && item !== 0) entries.push([key, varying[key]]);
+    else if (Object.hasOwn(varying, key) && item !== '' && item !== 0) entries.push([key, varying[key]]);
     else entries.push([key, normalize(item, withManagedFields)]);
   }
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
