@@ -97,3 +97,14 @@ const released = SupervisedProcess.start({ folder, log, command, onLogError: con
   t.equal(status, 0, stderr);
   t.equal(stdout, 'last\n7');
 });
+
+void t.test('the periodic check of memory use needs no descriptor', async (t) => {
+  const { status, stderr } = runStarved(
+    'check(); setTimeout(() => {}, 100);',
+    `let check;
+const clock = require('../base/clock.ts');
+require.cache[require.resolve('../base/clock.ts')].exports = { ...clock, inBackground: (_, run) => (check = run) };
+require('../base/system/release-memory.ts').releaseMemoryWhenIdle();`,
+  );
+  t.equal(status, 0, stderr);
+});

@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { inBackground, startTimer } from '../clock.ts';
 
@@ -34,16 +34,17 @@ export function collectGarbage(): void {
  * busy. This function collects garbage in the first idle minutes after the process has grown.
  */
 export function releaseMemoryWhenIdle(): void {
-  const heldBytes = ({ heapTotal, external } = process.memoryUsage()): number => heapTotal + external;
+  // not `process.memoryUsage`, which reads /proc and therefore throws if no file descriptor is free
+  const heldBytes = (heap = getHeapStatistics()): number => heap.total_heap_size + heap.external_memory;
   let leastBytes = heldBytes();
   let collectionsLeft = 0;
   let before = process.cpuUsage();
   const maybeCollect = (): void => {
     const { user, system } = process.cpuUsage(before);
     const isIdle = (user + system) / 1000 < idleCpuMsMax;
-    const usage = process.memoryUsage();
-    if (heldBytes(usage) > leastBytes + grownBytesMin) collectionsLeft = collectionsAfterWork;
-    if (collectionsLeft > 0 && isIdle && usage.heapUsed < heapBytesMax) {
+    const heap = getHeapStatistics();
+    if (heldBytes(heap) > leastBytes + grownBytesMin) collectionsLeft = collectionsAfterWork;
+    if (collectionsLeft > 0 && isIdle && heap.used_heap_size < heapBytesMax) {
       collectionsLeft--;
       collectGarbage();
       leastBytes = heldBytes();
