@@ -98,6 +98,9 @@ const released = SupervisedProcess.start({ folder, log, command, onLogError: con
   t.equal(stdout, 'last\n7');
 });
 
+/** Code for `runStarved` that frees some descriptors again. */
+const free = "for (let fd = 200; fd < 256; fd++) require('node:fs').closeSync(fd);";
+
 void t.test('the periodic check of memory use needs no descriptor', async (t) => {
   const { status, stderr } = runStarved(
     'check(); setTimeout(() => {}, 100);',
@@ -107,4 +110,15 @@ require.cache[require.resolve('../base/clock.ts')].exports = { ...clock, inBackg
 require('../base/system/release-memory.ts').releaseMemoryWhenIdle();`,
   );
   t.equal(status, 0, stderr);
+});
+
+void t.test('the nameservers are read again after a read has failed', async (t) => {
+  const file = JSON.stringify(`${t.testdir({ 'resolv.conf': 'nameserver 127.0.0.9\n' })}/resolv.conf`);
+  const { stdout, stderr } = runStarved(
+    `try { servers(); } catch {}
+${free}
+writeSync(1, servers().join());`,
+    `const servers = require('./dns/ask-nameservers.ts').nameserversIn(${file});`,
+  );
+  t.equal(stdout, '127.0.0.9', stderr);
 });

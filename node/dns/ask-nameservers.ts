@@ -59,9 +59,13 @@ export function nameserversIn(path: string): () => readonly string[] {
   return () => {
     const now = stampOf([path]);
     if (now === stamp) return servers;
-    stamp = now;
-    const found = now === 'none' ? [] : parseResolvConf(readFileSync(path, 'utf8')).servers;
-    servers = found.length === 0 ? ['127.0.0.1'] : found.slice(0, serversMax);
+    try {
+      const found = now === 'none' ? [] : parseResolvConf(readFileSync(path, 'utf8')).servers;
+      servers = found.length === 0 ? ['127.0.0.1'] : found.slice(0, serversMax);
+      stamp = now;
+    } catch (error) {
+      if (servers.length === 0) throw error; // otherwise use the previous servers until a later call can read the file
+    }
     return servers;
   };
 }
