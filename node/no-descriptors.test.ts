@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
@@ -121,4 +122,27 @@ writeSync(1, servers().join());`,
     `const servers = require('./dns/ask-nameservers.ts').nameserversIn(${file});`,
   );
   t.equal(stdout, '127.0.0.9', stderr);
+});
+
+void t.test('checks that run once are repeated if they failed for lack of descriptors', async (t) => {
+  const folder = t.testdir({ runc: `#!/bin/sh\necho '{"linux":{"mountExtensions":{"idmap":{"enabled":true}}}}'` });
+  chmodSync(`${folder}/runc`, 0o755);
+  const { stdout, stderr } = runStarved(
+    `setTimeout(() => { ${free} }, 300);
+await Promise.allSettled(checks());
+writeSync(1, JSON.stringify(await Promise.all(checks())));`,
+    `const { machineFiles } = require('./images/hello/machine-files.ts');
+const { PodCgroups } = require('./kubelet/cgroups/pod-cgroups.ts');
+const { OciCommands } = require('./runtime/oci/oci-runtime.ts');
+const folder = ${JSON.stringify(folder)};
+const commands = new OciCommands({ name: 'runc', path: folder + '/runc' }, folder);
+const roots = { isUnified: true, folders: new Map([['pids', folder]]), all: [] };
+const cgroups = new PodCgroups({ roots, log: { info() {} }, driver: 'cgroupfs', pidsMax: -1, pods: () => [] });
+const checks = () => [
+  machineFiles().then((files) => files.some(({ source }) => source.includes('/libc.'))),
+  commands.whyNoMappedMounts().then((why) => why === undefined),
+  cgroups.prepare({ metadata: { uid: 'a' }, spec: { containers: [] } }).then((path) => path !== ''),
+];`,
+  );
+  t.equal(stdout, '[true,true,true]', stderr);
 });

@@ -14,7 +14,10 @@ export function undefinedUnlessShortage(error: unknown): undefined {
   if (isShortage(error)) throw error;
 }
 
-/** Repeats `action` until it no longer fails with a shortage. For work that has no caller to report an error to. */
+/**
+ * Repeats `action` until it no longer fails with a shortage. For work that has no caller to report an error to, and for
+ * checks whose result the process keeps.
+ */
 export async function outlastShortage<T>(action: () => T | Promise<T>): Promise<T> {
   for (;;) {
     try {

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { promisify } from 'node:util';
+import { outlastShortage } from '../../../base/system/shortage.ts';
 
 /** A host file that is mounted into the image's containers. */
 interface ImageMount {
@@ -42,7 +43,7 @@ async function findFiles(program: string): Promise<ImageMount[]> {
   const found = tools.map(findTool).filter((tool) => tool !== undefined);
   const programs = [program, ...found.map(({ source }) => source)];
   // ldd fails if any of the programs is linked statically, but still lists the libraries of the others
-  const output = await run('ldd', programs).then(
+  const output = await outlastShortage(() => run('ldd', programs)).then(
     ({ stdout }) => stdout,
     (error: { stdout?: string }) => error.stdout ?? '',
   );

@@ -6,6 +6,7 @@ import { podRequests } from '../../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { readEntriesOrEmpty, readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { outlastShortage } from '../../../base/system/shortage.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { limitFiles, podCgroupLimits, sharesOf, type CgroupLimits } from './cgroup-limits.ts';
@@ -88,8 +89,10 @@ export class PodCgroups {
     const { roots, allPods = {}, log } = this.#options;
     if (roots.folders.size === 0) return false;
     try {
-      await this.#set(podsCgroup, allPods);
-      for (const qos of ['Burstable', 'BestEffort'] as const) await this.#set(qosCgroupPath(qos), {});
+      await outlastShortage(async () => {
+        await this.#set(podsCgroup, allPods);
+        for (const qos of ['Burstable', 'BestEffort'] as const) await this.#set(qosCgroupPath(qos), {});
+      });
       return true;
     } catch (error) {
       log.info(

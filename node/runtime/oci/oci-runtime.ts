@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { objectIn } from '../../../base/json-object.ts';
 import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { outlastShortage } from '../../../base/system/shortage.ts';
 import type { OciResources } from '../bundle/spec.ts';
 import { runProgram } from '../run-program.ts';
 
@@ -38,7 +39,7 @@ interface Features {
  * Older runtimes have no `features` command, and count as not supporting them.
  */
 const supportsIdMappedMounts = (path: string): Promise<boolean> =>
-  promisify(execFile)(path, ['features']).then(
+  outlastShortage(() => promisify(execFile)(path, ['features'])).then(
     ({ stdout }) => (JSON.parse(stdout) as Features).linux?.mountExtensions?.idmap?.enabled === true,
     () => false,
   );
