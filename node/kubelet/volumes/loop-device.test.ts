@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -30,4 +30,12 @@ void t.test('pods share a file’s loop device until the last pod releases it', 
   await eventually('the device is detached', () => !isAttached());
   t.match(await readFile(file, 'utf8'), /^kept/);
   await t.rejects(fileAsDevice(join(folder, 'none', 'file'), mib, folder));
+});
+
+void t.test('a loop device is released if its holder cannot be recorded', { skip }, async (t) => {
+  const folder = t.testdir();
+  const file = join(folder, 'content');
+  await symlink(join(folder, 'none', 'holder'), join(folder, 'holder')); // reads as missing, and cannot be written
+  await t.rejects(fileAsDevice(file, mib, folder), { code: 'ENOENT' });
+  await eventually('the device is detached', () => execFileSync('losetup', ['--associated', file]).length === 0);
 });

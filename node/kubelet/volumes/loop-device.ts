@@ -59,8 +59,13 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
   await Promise.all([once(holder, 'spawn'), once(holder.stdout, 'close')]);
   if (!device.endsWith('\n')) throw new Error(`cannot create a loop device for ${file}: ${problem.trim()}`);
   holder.unref();
-  await makeFolder(folder);
-  await writeFile(join(folder, holderFile), `${holder.pid} ${device.trim()}`);
+  try {
+    await makeFolder(folder);
+    await writeFile(join(folder, holderFile), `${holder.pid} ${device.trim()}`);
+  } catch (error) {
+    holder.kill(); // without the file, `releaseDevices` could never find the holder
+    throw error;
+  }
   return device.trim();
 }
 
