@@ -1,8 +1,10 @@
-import { ifError } from 'node:assert';
+import { fail, ifError } from 'node:assert';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import os from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
@@ -317,4 +319,22 @@ void t.test('a damaged list of refused copies counts as empty, and the next copy
   t.strictSame(refusedCopies(dataDir), []);
   noteCopy(dataDir, 'b', host);
   t.hasStrict(refusedCopies(dataDir), [{ of: 'b', host }]);
+});
+
+void t.test('a link keeps its own addresses while it cannot list the network interfaces', async (t) => {
+  const dataDir = t.testdir();
+  const own = { key: newSecret(), hosts: [host], port: 1, stamp: 1 };
+  writeAddressFile(addressFileOf(dataDir), { port: 1, named: [], addresses: [own] });
+  const table = { own: own.key, machines: [{ key: own.key }] };
+  const link = new Link({ dataDir, table, log: silentLog } as unknown as LinkOptions);
+  // as Node.js does if no file descriptor is free
+  const { restore } = t.capture(os, 'networkInterfaces', () => fail('uv_interface_addresses returned EMFILE'));
+  syncBuiltinESMExports();
+  try {
+    link.learn([]);
+  } finally {
+    restore();
+    syncBuiltinESMExports();
+  }
+  t.strictSame(link.addresses, [own]);
 });

@@ -210,8 +210,8 @@ export class Link {
 
   /** Merges the addresses in `heard` into the known ones, rechecks our own, and sends changes to the other machines. */
   learn(heard: readonly Address[]): void {
-    const { host, log } = this.#options;
-    const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
+    const { log } = this.#options;
+    const hosts = this.#ownHosts();
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
     // keep the addresses of machines that `kuorum recover` dropped: `kuorum status` checks that they are down
@@ -227,6 +227,17 @@ export class Link {
       this.#save('addresses');
     } catch (error) {
       log.warn({ error: messageOf(error) }, 'cannot save the addresses of the machines');
+    }
+  }
+
+  /** Returns the last known hosts if the network interfaces cannot be listed, as when no file descriptor is free. */
+  #ownHosts(): readonly string[] {
+    const { host, log } = this.#options;
+    try {
+      return hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
+    } catch (error) {
+      log.warn({ error: messageOf(error) }, 'cannot list the network interfaces');
+      return this.addresses.find(({ key }) => key === this.#table.own)?.hosts ?? this.#file.named;
     }
   }
 
