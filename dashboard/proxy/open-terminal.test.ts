@@ -61,3 +61,18 @@ void t.test('a resize that arrives before the socket of a terminal opens is not 
   await ended;
   t.equal(size, '{"Width":120,"Height":24}');
 });
+
+void t.test('a terminal fails with the text of an end status that is not JSON', async (t) => {
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => {
+    socket.send(Buffer.from('\x03'));
+    socket.send(Buffer.from('\x03the container has ended'));
+    socket.close();
+  });
+  await once(server, 'listening');
+  t.teardown(() => server.close());
+  const config = { servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] };
+  const api = { pathOf: () => Promise.resolve('/exec') } as unknown as ApiAccess;
+  const request = { container: 'c', columns: 80, rows: 24 } as TerminalRequest;
+  const exchange = { signal: new AbortController().signal, send: () => Promise.resolve(), onMore() {} };
+  await t.rejects(async () => openTerminal(api, config)(request, exchange), { message: 'the container has ended' });
+});

@@ -5,6 +5,7 @@ import { expectServerName } from '../../base/net/server-name.ts';
 import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
 import { channel } from '../../base/http/channel-socket.ts';
+import { objectIn } from '../../base/json-object.ts';
 import { asConnecting } from '../../base/net/as-connecting.ts';
 import { withoutBrackets } from '../../base/net/host-port.ts';
 import { proxyTunnel } from '../../client/http/proxy-tunnel.ts';
@@ -46,8 +47,7 @@ async function dial(config: ClientConfig, path: string, signal: AbortSignal): Pr
 
 /** Parses the Status that the error channel sends when the shell exits. Returns its message; undefined on success. */
 function endText(message: string): string | undefined {
-  const { status, message: text } = JSON.parse(message) as { status?: string; message?: string };
-  return status === 'Success' ? undefined : text;
+  return objectIn(message)?.['status'] === 'Success' ? undefined : messageIn(message);
 }
 
 /** Runs a shell in a container, with the user's permissions. */
