@@ -1,6 +1,11 @@
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
 import t from 'tap';
+import { connectUnix } from '../../base/net/unix-socket.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { lastPart, logsOf, wantedLogs } from './pod-logs.ts';
-import { selectLines } from './recorded-nodes.ts';
+import { selectLines, serveRecordedNodes } from './recorded-nodes.ts';
 
 void t.test('logsOf lists the log of each container that has run, and the previous log after a restart', (t) => {
   const pod = {
@@ -52,4 +57,18 @@ void t.test('a crashing pod’s log is wanted, however many pods have succeeded 
   const others = Array.from({ length: 300 }, () => [pod('done', 'Succeeded', ran), pod('waits', 'Pending', [])]).flat();
   const wanted = wantedLogs([...others, pod('crashes', 'Running', ran)] as never);
   t.match([wanted.length, wanted[0]?.path], [200, /crashes/]);
+});
+
+void t.test('a recorded node answers 500 if it cannot read a log', async (t) => {
+  const folder = t.testdir({ pods: { shop: { web: { 'a.log': {} } } } });
+  const socketPath = join(folder, 'nodes.sock');
+  const tls = await (await TestCa.make()).own();
+  await serveRecordedNodes({ socketPath, folder, recordedAt: '2026-01-01T00:00:00Z', tls });
+  const socket = connectUnix(socketPath);
+  t.teardown(() => socket.destroy());
+  socket.write('CONNECT node:10250 HTTP/1.1\r\nhost: node\r\n\r\n');
+  await once(socket, 'data');
+  const kubelet = connect({ socket, rejectUnauthorized: false });
+  kubelet.write('GET /containerLogs/shop/web/a HTTP/1.1\r\nhost: node\r\n\r\n');
+  t.match(String(await once(kubelet, 'data')), /^HTTP\/1.1 500 [^]*EISDIR/);
 });

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { join } from 'node:path';
+import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
 import { logPath } from './pod-logs.ts';
 
@@ -63,8 +64,8 @@ function answer(folder: string, recordedAt: string, request: IncomingMessage, re
     response.writeHead(404).end('the recording has no log of this container\n');
     return;
   }
-  response.writeHead(200, { 'content-type': 'text/plain' });
-  response.end(selectLines(readFileSync(file, 'utf8'), queryOf(searchParams, recordedAt)));
+  const lines = selectLines(readFileSync(file, 'utf8'), queryOf(searchParams, recordedAt));
+  response.writeHead(200, { 'content-type': 'text/plain' }).end(lines);
 }
 
 export interface RecordedNodesOptions {
@@ -81,7 +82,13 @@ export interface RecordedNodesOptions {
  * real webhook, extension server or node at an address from the recording.
  */
 export async function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
-  const kubelet = createTlsServer(tls, (request, response) => answer(folder, recordedAt, request, response));
+  const kubelet = createTlsServer(tls, (request, response) => {
+    try {
+      answer(folder, recordedAt, request, response);
+    } catch (error) {
+      response.writeHead(500).end(`${messageOf(error)}\n`);
+    }
+  });
   const proxy = createServer((_request, response) => response.writeHead(501).end());
   proxy.on('connect', (_request: IncomingMessage, socket: Duplex) => {
     socket.on('error', () => socket.destroy());
