@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
@@ -96,4 +97,52 @@ const released = SupervisedProcess.start({ folder, log, command, onLogError: con
   );
   t.equal(status, 0, stderr);
   t.equal(stdout, 'last\n7');
+});
+
+/** Code for `runStarved` that frees some descriptors again. */
+const free = "for (let fd = 200; fd < 256; fd++) require('node:fs').closeSync(fd);";
+
+void t.test('the periodic check of memory use needs no descriptor', async (t) => {
+  const { status, stderr } = runStarved(
+    'check(); setTimeout(() => {}, 100);',
+    `let check;
+const clock = require('../base/clock.ts');
+require.cache[require.resolve('../base/clock.ts')].exports = { ...clock, inBackground: (_, run) => (check = run) };
+require('../base/system/release-memory.ts').releaseMemoryWhenIdle();`,
+  );
+  t.equal(status, 0, stderr);
+});
+
+void t.test('the nameservers are read again after a read has failed', async (t) => {
+  const file = JSON.stringify(`${t.testdir({ 'resolv.conf': 'nameserver 127.0.0.9\n' })}/resolv.conf`);
+  const { stdout, stderr } = runStarved(
+    `try { servers(); } catch {}
+${free}
+writeSync(1, servers().join());`,
+    `const servers = require('./dns/ask-nameservers.ts').nameserversIn(${file});`,
+  );
+  t.equal(stdout, '127.0.0.9', stderr);
+});
+
+void t.test('checks that run once are repeated if they failed for lack of descriptors', async (t) => {
+  const folder = t.testdir({ runc: `#!/bin/sh\necho '{"linux":{"mountExtensions":{"idmap":{"enabled":true}}}}'` });
+  chmodSync(`${folder}/runc`, 0o755);
+  const { stdout, stderr } = runStarved(
+    `setTimeout(() => { ${free} }, 300);
+await Promise.allSettled(checks());
+writeSync(1, JSON.stringify(await Promise.all(checks())));`,
+    `const { machineFiles } = require('./images/hello/machine-files.ts');
+const { PodCgroups } = require('./kubelet/cgroups/pod-cgroups.ts');
+const { OciCommands } = require('./runtime/oci/oci-runtime.ts');
+const folder = ${JSON.stringify(folder)};
+const commands = new OciCommands({ name: 'runc', path: folder + '/runc' }, folder);
+const roots = { isUnified: true, folders: new Map([['pids', folder]]), all: [] };
+const cgroups = new PodCgroups({ roots, log: { info() {} }, driver: 'cgroupfs', pidsMax: -1, pods: () => [] });
+const checks = () => [
+  machineFiles().then((files) => files.some(({ source }) => source.includes('/libc.'))),
+  commands.whyNoMappedMounts().then((why) => why === undefined),
+  cgroups.prepare({ metadata: { uid: 'a' }, spec: { containers: [] } }).then((path) => path !== ''),
+];`,
+  );
+  t.equal(stdout, '[true,true,true]', stderr);
 });
