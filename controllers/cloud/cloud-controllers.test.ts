@@ -301,3 +301,10 @@ void t.test('an event says why a node that the provider does not know stays unin
   store.create(nodes, '', { metadata: { name: 'node-9' }, spec: { taints } } as Node);
   await t.resolves(eventually('the event exists', () => reasons().includes('InstanceNotFound')));
 });
+
+void t.test('the routes of former nodes are deleted even if the cluster has no node', async (t) => {
+  let left: Route[] = [{ node: 'gone', cidr: '10.244.9.0/24' }];
+  const routes = { list: async () => left, create: async () => {}, delete: async () => void (left = []) };
+  await startCluster(t, () => ({ name: 'test', routes }));
+  await t.resolves(eventually('the route is deleted', () => left.length === 0));
+});

@@ -50,6 +50,7 @@ export function nodeRouteController(
 
   return keyReconciler(context, {
     name: 'node_routes',
+    listKeys: () => all,
     watches: [watch(nodes, { when: changed(({ spec }) => spec?.podCIDRs), wakes: () => all })],
     async reconcile() {
       const known = lister.list();
