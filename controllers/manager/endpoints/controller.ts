@@ -67,10 +67,11 @@ export function endpointsController(context: ControllerContext): Controller {
     },
     forget(key) {
       triggerTimes.forget(key);
-      updated.delete(key);
       abandoned.set(key, getByKey(known, key)?.metadata?.uid);
     },
     async gone(key) {
+      // not in `forget`: a new Service with this name must still sync when our update reaches the cache
+      updated.delete(key);
       const left = getByKey(known, key);
       // Keep other programs' Endpoints that never had a Service: they may be locks, or their Service may come later.
       const isOurs = left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller';
