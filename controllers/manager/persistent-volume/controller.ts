@@ -5,12 +5,18 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/types
 import { ifFound, isNotFound } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../client/resources.ts';
 import { keyOf, type KubeClient, type KubeObject, type Lister, type ResourceRef } from '../../../client/types.ts';
-import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
+import { getByKey, splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { changed, watch } from '../watch.ts';
 import { planClaim, planVolume, type Binding, type StorageView } from './plan.ts';
 
 type Stored = KubeObject & { spec?: unknown; status?: unknown };
+
+/** Rechecks a volume whose claim is not cached: while a watch reconnects, a claim can be created and deleted unseen. */
+const retryUnseen = { requeueAfterMs: 5_000 };
+
+const isCached = (claim: PersistentVolumeClaim, claims: Lister<PersistentVolumeClaim>): boolean =>
+  getByKey(claims, keyOf(claim))?.metadata?.uid === claim.metadata?.uid;
 
 /** Writes an object. The status needs a separate request. */
 async function write<T extends Stored>(client: KubeClient, ref: ResourceRef<T>, before: T, after: T): Promise<void> {
@@ -117,21 +123,21 @@ export function persistentVolumeController(context: ControllerContext): Controll
           return [...named, keyOf(volume), ...(volume.spec?.claimRef ? [] : waitingClaims())];
         },
       }),
-      watch(storageClasses, { on: ['added', 'updated'], wakes: waitingClaims }),
+      watch(storageClasses, { wakes: waitingClaims }),
     ],
     async reconcile(key) {
       const { name, namespace } = splitKey(key);
       if (namespace === '') {
         const volume = volumes.get(name);
-        if (!volume) return;
+        if (!volume) return undefined;
         const claim = await claimOf(volume);
         await carryOut(volume, persistentVolumes, planVolume(volume, { ...view(), claim: () => claim }));
-        return;
+        return claim && !isCached(claim, claims) ? retryUnseen : undefined;
       }
       const claim = claims.get(name, namespace);
-      if (!claim) return;
+      if (!claim) return undefined;
       const volume = await volumeOf(claim);
-      await carryOut(claim, persistentVolumeClaims, planClaim(claim, { ...view(), volume: () => volume }));
+      return carryOut(claim, persistentVolumeClaims, planClaim(claim, { ...view(), volume: () => volume }));
     },
   });
 }
