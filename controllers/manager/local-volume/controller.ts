@@ -8,7 +8,7 @@ import { keyOf, type KubeClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
 import { splitKey, type Controller, type ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
-import { watch } from '../watch.ts';
+import { changed, watch } from '../watch.ts';
 import { growLocalVolume, wantedGrowth } from './expansion.ts';
 import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 
@@ -109,6 +109,12 @@ export function localVolumeController(context: ControllerContext): Controller {
       watch(persistentVolumes, { on: ['deleted'], wakes: waitingClaims }),
       watch(storageClasses, { on: ['added'], wakes: waitingClaims }),
       watch(nodes, { on: ['added', 'updated'], wakes: ({ metadata }) => removalsOf(metadata?.annotations, 'removed') }),
+      // `kubectl replace` may drop our requests from a node
+      watch(nodes, {
+        on: ['updated'],
+        when: changed(({ metadata }) => metadata?.annotations),
+        wakes: (_, before) => removalsOf(before?.metadata?.annotations, 'remove'),
+      }),
       watch(nodes, { on: ['deleted'], wakes: () => volumes.list().map(keyOf) }),
     ],
     async reconcile(key) {
