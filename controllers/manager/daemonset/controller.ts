@@ -40,6 +40,7 @@ export function daemonSetController(context: ControllerContext): Controller {
     name: 'daemonset',
     for: daemonSets,
     owns: [daemons.owned, controllerRevisions],
+    matcherOf,
     watches: [
       watch(nodes, {
         when: changed(({ metadata, spec }) => [metadata?.labels, spec?.taints]),
