@@ -23,8 +23,11 @@ const withClaimsIndex = 'withResourceClaims';
 const reason = 'DeviceTaintManagerEviction';
 
 const poolOf = (driver: string, pool: string): string => `${driver}/${pool}`;
+/** Includes the generation, because taints count only in the newest generation of a pool. */
 const taintsOf = ({ spec }: ResourceSlice): unknown[] =>
-  (spec.devices ?? []).flatMap(({ name, taints = [] }) => (taints.length > 0 ? [name, taints] : []));
+  (spec.devices ?? []).flatMap(({ name, taints = [] }) =>
+    taints.length > 0 ? [name, taints, spec.pool.generation] : [],
+  );
 
 const usersOf = ({ metadata, status }: ResourceClaim): string[] =>
   (status?.reservedFor ?? []).map(({ name }) => `pod:${metadata?.namespace}/${name}`);
