@@ -19,6 +19,10 @@ export const betaClass = 'volume.beta.kubernetes.io/storage-class';
 export const storageClassOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>
   metadata?.annotations?.[betaClass] ?? spec?.storageClassName ?? '';
 
+/** True if the claim sets a class. The empty class counts, because it asks for a volume without a class. */
+export const hasStorageClass = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
+  (metadata?.annotations?.[betaClass] ?? spec?.storageClassName) !== undefined;
+
 /** True if the claim names a volume, and the controller has marked the binding as completed. */
 export const isClaimBound = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
   Boolean(spec?.volumeName) && metadata?.annotations?.[bindCompleted] !== undefined;

@@ -2,6 +2,7 @@ import {
   betaStorageProvisioner,
   bindCompleted,
   boundByController,
+  hasStorageClass,
   isClaimBound,
   isVolumeFor,
   matchingVolume,
@@ -164,7 +165,7 @@ export function planClaim(claim: PersistentVolumeClaim, view: StorageView): Bind
     return { claim: waits, event: warning('ProvisioningFailed', message) };
   }
   // The claim was created before there was a default class.
-  if (claim.spec?.storageClassName === undefined && view.defaultClass !== undefined)
+  if (!hasStorageClass(claim) && view.defaultClass !== undefined)
     return { claim: { ...claim, spec: { ...claim.spec, storageClassName: view.defaultClass } } };
   const message = 'no persistent volumes available for this claim and no storage class is set';
   return { claim: waits, event: normal('FailedBinding', message) };

@@ -1,6 +1,7 @@
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
+import { hasStorageClass } from '../../../api/volumes/binding.ts';
 import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule, missingSourceRule } from './cause.ts';
 import {
   firstCause,
@@ -37,14 +38,15 @@ export function waitsForPod(claim: PersistentVolumeClaim, cluster: ClusterView):
 const volumeText = ({ metadata, spec, status }: PersistentVolume): string =>
   `${metadata?.name} (${status?.phase}, ${spec?.capacity?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}")`;
 
-function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
+function unmatchedCause(claim: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
+  const { spec } = claim;
   const wanted = `${spec?.resources?.requests?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}"`;
   const found = volumes.length === 0 ? 'No volume is free.' : `Checked: ${abbreviatedList(volumes.map(volumeText))}.`;
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
   // if the cluster had a default StorageClass, the claim would have got its name as storageClassName
   const noDefault =
-    spec?.storageClassName === undefined && !spec?.volumeName
+    !hasStorageClass(claim) && !spec?.volumeName
       ? ' No StorageClass is the default. In Kuorum, `kuorum up` creates one if there is no class at all.'
       : '';
   const advice = volumes.some(isReusable)
