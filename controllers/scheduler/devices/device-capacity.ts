@@ -42,7 +42,8 @@ function taken(asked: string | undefined, { value, requestPolicy: policy }: Devi
 
 function violates(amount: Quantity, { requestPolicy: policy }: DeviceCapacity): boolean {
   if (policy === undefined) return false;
-  if (policy.default !== undefined && compareQuantities(amount, parseQuantity(policy.default)) === 0) return false;
+  // a policy without a default is stored with `default: null`
+  if (policy.default && compareQuantities(amount, parseQuantity(policy.default)) === 0) return false;
   const { validRange: range, validValues: values } = policy;
   if (range !== undefined) {
     if (range.max !== undefined && compareQuantities(amount, parseQuantity(range.max)) > 0) return true;
