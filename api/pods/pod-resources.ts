@@ -53,13 +53,14 @@ export function heldRequests(pod: Pod, arithmetic = numbers): Record<string, num
     );
   });
   const asked = podRequests(pod, arithmetic);
-  // without pod-level resources, the pod's status only repeats the sums of its containers
+  // without pod-level requests, the pod's status only repeats the sums of its containers
+  const requests = spec?.resources?.requests;
   const ofPod = [status?.allocatedResources, status?.resources?.requests].filter(
-    (list) => spec?.resources !== undefined && mayDiffer(list, spec.resources.requests),
+    (list) => requests !== undefined && mayDiffer(list, requests),
   );
   const isInfeasible = isResizeInfeasible(pod);
   if (!isResized && !isInfeasible && ofPod.length === 0) return asked;
-  const podLevel = amountsOf(spec?.resources && (status?.allocatedResources ?? spec.resources.requests));
+  const podLevel = amountsOf(requests && (status?.allocatedResources ?? requests));
   const granted = { ...heldPeakOf(pod, arithmetic, 'requests'), ...podLevel };
   const held = sumOf(ofPod.map(amountsOf).reduce(maxOf, granted), amountsOf(spec?.overhead));
   return isInfeasible ? held : maxOf(asked, held);

@@ -1,5 +1,6 @@
 import { getOwn } from '../../../api/meta/clone.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import { hasPodLevelResources } from '../../../api/pods/pod-quantities.ts';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
@@ -64,7 +65,7 @@ function requestCause(
   const [running] = cluster.pods(namespaceOf(autoscaler), matcherOfSelector(target?.spec?.selector));
   const pod = running?.spec ?? target?.spec?.template?.spec;
   return firstCause(spec?.metrics, ({ resource }) => {
-    if (resource?.target.type !== 'Utilization' || pod?.resources !== undefined) return undefined;
+    if (resource?.target.type !== 'Utilization' || hasPodLevelResources(pod)) return undefined;
     const lacking = pod?.containers.find(
       ({ resources }) =>
         (getOwn(resources?.requests, resource.name) ?? getOwn(resources?.limits, resource.name)) === undefined,

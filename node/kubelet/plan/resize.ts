@@ -1,5 +1,6 @@
 /** Changes the resources of running containers: https://kep.k8s.io/1287 */
 import { allContainerStatuses, mainAndInit } from '../../../api/pods/containers.ts';
+import { hasPodLevelResources } from '../../../api/pods/pod-quantities.ts';
 import { amountOf, podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type {
@@ -38,7 +39,7 @@ export function podResourcesNow(
   { pod, record }: ResizeInput,
   found: Pick<ObservedContainer, 'id'> | undefined,
 ): ResourceRequirements | undefined {
-  const wanted = pod.spec?.resources;
+  const wanted = hasPodLevelResources(pod.spec) ? pod.spec?.resources : undefined;
   return wanted && found ? (record.podResources.get(found.id) ?? pod.status?.resources ?? wanted) : wanted;
 }
 
@@ -114,7 +115,7 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
   if (pending === undefined || spec === undefined) return pod;
-  const resources = spec.resources && (status.resources ?? spec.resources);
+  const resources = hasPodLevelResources(spec) ? (status.resources ?? spec.resources) : spec.resources;
   return withResourcesOf({ ...pod, spec: { ...spec, resources } }, allContainerStatuses(pod));
 }
 
