@@ -1,4 +1,4 @@
-import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import { specEqual } from '../../../api/meta/deep-equal.ts';
 import { newInternalError } from '../../../api/meta/status.ts';
 import { applyJsonPatch } from '../../../api/patch/json-patch.ts';
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
@@ -30,7 +30,7 @@ const applyPatch = async (
   const patched = applyJsonPatch(current, patch, newInternalError) as KubeObject;
   const next = checkedObject(patched, current, 'Ignore', newInternalError);
   if (current.kind === shown.info.kind) fillDefaults(shown, next); // a subresource may have another kind, such as Scale
-  const changed = !semanticEqual(current, next);
+  const changed = !specEqual(current, next);
   replaceContents(object, await inVersion(next, shown, entry));
   return changed;
 };
