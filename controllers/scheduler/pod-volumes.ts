@@ -121,7 +121,7 @@ export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | un
 function isInTopology({ metadata }: Node, { allowedTopologies = [] }: StorageClass): boolean {
   if (allowedTopologies.length === 0) return true;
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(getOwn(metadata?.labels, key) ?? '')),
+    matchLabelExpressions.every(({ key, values }) => values.some((value) => value === getOwn(metadata?.labels, key))),
   );
 }
 

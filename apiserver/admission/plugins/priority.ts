@@ -80,7 +80,7 @@ class Priority implements AdmissionPlugin {
     }
     spec.priority = value;
     const policy = chosen?.preemptionPolicy ?? 'PreemptLowerPriority';
-    if (spec.preemptionPolicy && spec.preemptionPolicy !== policy) {
+    if ((spec.preemptionPolicy ?? policy) !== policy) {
       const why =
         `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; ` +
         `priority admission controller computed ${policy} from the given PriorityClass name`;

@@ -91,7 +91,7 @@ function endpointOf(service: Service, pod: Pod, ip: string, node: Node | undefin
     hostname: isNamed ? pod.spec?.hostname : undefined,
     nodeName: pod.spec?.nodeName,
     targetRef: { kind: 'Pod', name, namespace, uid },
-    zone: node?.metadata?.labels?.[zoneLabel],
+    zone: node?.metadata?.labels?.[zoneLabel] || undefined,
   };
   return isSpread(service) ? endpoint : { ...endpoint, hints: hintsOf(service, endpoint) };
 }

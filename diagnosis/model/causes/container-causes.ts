@@ -172,8 +172,11 @@ function memoryCause(
   restarts: string,
   log: Cause['log'],
 ): Cause {
-  const ownLimit = container.resources?.limits?.['memory'];
-  const limit = ownLimit ?? pod.spec?.resources?.limits?.['memory'];
+  // a limit of 0 means no limit
+  const [ownLimit, podLimit] = [container, pod.spec]
+    .map((each) => each?.resources?.limits?.['memory'])
+    .map((amount) => (amount === '0' ? undefined : amount));
+  const limit = ownLimit ?? podLimit;
   const exceeded =
     limit === undefined
       ? 'memory than was free on its node'
