@@ -6,6 +6,7 @@
 export const quickEndToEnd = [
   'chaos/short.e2e',
   'e2e/api/streams',
+  'e2e/api/zero-values',
   'e2e/cli/help',
   'e2e/cli/manual',
   'e2e/cli/up',
