@@ -122,8 +122,6 @@ const nodeHandlers = (cache: ClusterCache, loop: SchedulingLoop): InformerHandle
   },
   updated(before, after) {
     cache.setNode(after);
-    // a new node may have replaced one with the same name
-    if (before.metadata?.uid !== after.metadata?.uid) loop.changed('node-added');
     if (nodeChanged(before, after)) loop.changed('node-changed');
   },
   deleted(node) {
@@ -183,11 +181,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
   };
   return {
     added: put,
-    updated(before, after) {
-      // a new pod may have replaced one with the same name
-      if (before.metadata?.uid !== after.metadata?.uid) forget(before);
-      put(after);
-    },
+    updated: (_, after) => put(after),
     deleted: forget,
   };
 }
@@ -227,10 +221,7 @@ function followGroups(factory: InformerFactory, queue: SchedulingQueue, waiting:
   const gone = ({ metadata }: PodGroup): void => queue.remove(metadata?.uid ?? '');
   factory.informer<PodGroup>(podGroups).addHandlers({
     added: changed,
-    updated(before, after) {
-      if (before.metadata?.uid !== after.metadata?.uid) gone(before);
-      changed(after);
-    },
+    updated: (_, after) => changed(after),
     deleted: gone,
   });
 }
