@@ -56,6 +56,12 @@ export function formatIp(ip: IpAddress): string {
   return `${hex(groups.slice(0, start))}::${hex(groups.slice(start + length))}`;
 }
 
+/** Returns an address in canonical form, for use as a key: `fd00::a` for `FD00:0::A`. Keeps invalid text. */
+export function canonicalIp(text: string): string {
+  const ip = parseIp(text);
+  return ip === undefined ? text : formatIp(ip);
+}
+
 /** Parses a block such as `10.1.0.0/16`; undefined for invalid text. */
 export function parseCidr(text: string): { ip: IpAddress; bits: number } | undefined {
   const [address = '', length = '', ...rest] = text.split('/');

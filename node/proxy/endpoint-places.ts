@@ -1,4 +1,5 @@
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
+import { canonicalIp } from '../../base/net/ip-address.ts';
 
 export type Family = 'IPv4' | 'IPv6';
 
@@ -24,10 +25,13 @@ export interface NodeView {
   readonly isSimulated: (endpoint: Endpoint) => boolean;
 }
 
+/** Only IPv6 addresses have several valid spellings. */
+const ipOf = ({ addresses: [ip = ''] }: Endpoint): string => (ip.includes(':') ? canonicalIp(ip) : ip);
+
 const placeOf = (endpoint: Endpoint, port: number, { nodeName }: NodeView): EndpointPlace => {
   const { ready = true, serving = true, terminating = false } = endpoint.conditions ?? {};
   return {
-    ip: endpoint.addresses[0] ?? '',
+    ip: ipOf(endpoint),
     port,
     isLocal: endpoint.nodeName === nodeName,
     isReady: ready,
@@ -70,5 +74,5 @@ export const localAddresses = (slices: readonly EndpointSlice[], { nodeName, isS
     slices
       .flatMap(({ endpoints }) => endpoints ?? [])
       .filter((each) => each.nodeName === nodeName && each.conditions?.ready !== false && !isSimulated(each))
-      .map(({ addresses }) => addresses[0] ?? ''),
+      .map(ipOf),
   );

@@ -1,6 +1,7 @@
 import { cidrFamily, ipFamily } from '../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../api/types/core-v1.ts';
 import { movedPortOf } from '../../api/extensions/moved-port.ts';
+import { canonicalIp } from '../../base/net/ip-address.ts';
 import type { Family } from './endpoint-places.ts';
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name';
@@ -39,9 +40,10 @@ export interface ServiceAddresses {
   readonly balancers: readonly string[];
 }
 
+/** The addresses are canonical, because nft refuses a transaction that adds one address in two spellings. */
 export function addressesOf({ spec, status }: Service, family: Family): ServiceAddresses {
   const own = (all: readonly (string | undefined)[]): string[] =>
-    all.filter((ip) => ip !== undefined && ipFamily(ip) === family) as string[];
+    all.flatMap((ip = '') => (ipFamily(ip) === family ? canonicalIp(ip) : []));
   const ingress = (status?.loadBalancer?.ingress ?? []).filter(({ ipMode }) => ipMode !== 'Proxy');
   return {
     cluster: own(spec?.clusterIPs ?? [spec?.clusterIP])[0],

@@ -1,15 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { formatIp, parseIp } from '../../../api/meta/ip.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
+import { canonicalIp } from '../../../base/net/ip-address.ts';
 import { familyOf } from '../../../base/net/ip-block.ts';
-
-/** Returns the canonical form of an IP address. Store keys use it, because an IPv6 address has several spellings. */
-export const canonical = (ip: string): string => {
-  const parsed = parseIp(ip);
-  return parsed === undefined ? ip : formatIp(parsed);
-};
 
 export const clusterIpsOf = (service: Service | undefined): string[] =>
   (service?.spec?.clusterIPs ?? []).filter((ip) => ip !== '' && ip !== 'None');
@@ -23,7 +17,7 @@ export const addressOf = (ip: string, { metadata }: Service): KubeObject => ({
   kind: 'IPAddress',
   apiVersion: 'networking.k8s.io/v1',
   metadata: {
-    name: canonical(ip),
+    name: canonicalIp(ip),
     uid: randomUUID(),
     creationTimestamp: metadata?.creationTimestamp,
     labels: { [familyLabel]: familyOf(ip), [managerLabel]: manager },

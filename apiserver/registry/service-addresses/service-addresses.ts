@@ -1,3 +1,4 @@
+import { canonicalIp } from '../../../base/net/ip-address.ts';
 import { familyOf, type IpFamily } from '../../../base/net/ip-block.ts';
 import { systemRandom, type Random } from '../../../base/random.ts';
 import { newInternalError, newInvalid, StatusError } from '../../../api/meta/status.ts';
@@ -8,7 +9,7 @@ import { encodeForStore } from '../../storage/stored-json.ts';
 import type { ReservedKeys } from '../../storage/resource-store.ts';
 import type { WatchCache } from '../../storage/watch-cache.ts';
 import type { Allocator } from '../resource-entry.ts';
-import { addressOf, canonical, clusterIpsOf } from './address-object.ts';
+import { addressOf, clusterIpsOf } from './address-object.ts';
 import { settleIpFamilies } from './ip-families.ts';
 import { NodePorts, type NodePortsOptions } from './node-ports.ts';
 import type { ServiceRange, ServiceRanges } from './service-ranges.ts';
@@ -76,7 +77,7 @@ export class ServiceAddresses implements Allocator {
   }
 
   #ipKey(ip: string): string {
-    return `${this.#options.prefix}ipaddresses/${canonical(ip)}`;
+    return `${this.#options.prefix}ipaddresses/${canonicalIp(ip)}`;
   }
 
   /** Returns the IPs of the cached Services. A Service keeps its IP even if a user deletes the IPAddress object. */

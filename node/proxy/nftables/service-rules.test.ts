@@ -83,3 +83,15 @@ void t.test('externalTrafficPolicy: Local masquerades connections from the node,
   ]);
   t.end();
 });
+
+void t.test('serviceRules gives every spelling of an IPv6 address the same rules', (t) => {
+  const rulesAt = (external: string, endpoint: string) => {
+    const endpoints = [{ addresses: [endpoint], nodeName: 'n' }, { addresses: ['fd00::b'] }];
+    const own = service({ clusterIP: 'fd00:96::9', externalIPs: [external] });
+    return serviceRules(own, [{ ...slice, addressType: 'IPv6', endpoints }], 'IPv6', view);
+  };
+  const usual = rulesAt('2001:db8::a', 'fd00::a');
+  t.strictSame(rulesAt('2001:DB8:0::A', 'fd00::a'), usual);
+  t.strictSame(rulesAt('2001:db8::a', 'FD00:0::A'), usual);
+  t.end();
+});
