@@ -32,7 +32,8 @@ export function podCgroupLimits(pod: Pod, pidsMax: number): CgroupLimits {
   return {
     cpuShares: isLimited ? sharesOf(podRequests(pod)['cpu'] ?? 0) : cpuSharesMin,
     ...(limits['cpu'] && { cpuMillis: limits['cpu'] }),
-    ...(limits['memory'] && { memoryBytes: limits['memory'] }),
+    // the kernel cannot parse an exponent, and a limit of 16Ei overflows its 64 bits
+    ...(limits['memory'] && { memoryBytes: Math.min(limits['memory'], Number.MAX_SAFE_INTEGER) }),
     ...(pidsMax > 0 && { pids: pidsMax }),
   };
 }

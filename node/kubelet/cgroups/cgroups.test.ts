@@ -47,6 +47,14 @@ void t.test('a pod’s cgroup has a limit if the pod sets one, or if all its con
   t.end();
 });
 
+void t.test('a huge memory limit neither overflows nor gets an exponent in its cgroup file', (t) => {
+  for (const memory of ['8Ei', '1000E']) {
+    const limits = podCgroupLimits(pod([container({}, { memory }), container({}, { memory })]), -1);
+    t.strictSame(limitFiles(limits, true).memory, [['memory.max', '9007199254740991']], memory);
+  }
+  t.end();
+});
+
 void t.test('limits are written for both versions of cgroups', (t) => {
   const limits = { cpuShares: 1024, cpuMillis: 1500, memoryBytes: 4096 };
   t.strictSame(limitFiles(limits, false), {

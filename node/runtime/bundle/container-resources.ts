@@ -4,9 +4,12 @@ import type { OciResources } from './spec.ts';
 /** Converts CRI resources to OCI resources. Omits fields that are 0 or '', which mean "unset" in CRI. */
 export function containerResources(asked: LinuxContainerResources): OciResources {
   const { cpuShares, cpuQuota, cpuPeriod, cpusetCpus, cpusetMems, unified } = asked;
-  const { memoryLimitInBytes: limit, memorySwapLimitInBytes } = asked;
+  // `8Ei`, the largest int64, is rounded up as a number, and runc refuses the result
+  const [limit, swapLimit] = [asked.memoryLimitInBytes, asked.memorySwapLimitInBytes].map((bytes = 0) =>
+    Math.min(bytes, Number.MAX_SAFE_INTEGER),
+  );
   // `swap` limits memory plus swap. As in containerd, it defaults to the memory limit, which leaves no extra swap
-  const swap = memorySwapLimitInBytes || limit;
+  const swap = swapLimit || limit;
   return {
     cpu: {
       ...(cpuShares && { shares: cpuShares }),

@@ -99,6 +99,12 @@ void t.test('the default seccomp profile omits system calls for which the contai
   t.end();
 });
 
+void t.test('a memory limit of 8Ei fits the int64 that runc reads', (t) => {
+  const { memory } = containerSpec(input({ linux: { resources: { memoryLimitInBytes: 2 ** 63 } } })).linux.resources;
+  t.equal(JSON.stringify(memory), '{"limit":9007199254740991,"swap":9007199254740991}');
+  t.end();
+});
+
 void t.test('a CPU or memory limit of 0 is left out of the spec', (t) => {
   const resourcesOf = (resources: object) => containerSpec(input({ linux: { resources } })).linux.resources;
   t.strictSame(resourcesOf({ cpuQuota: 0, memoryLimitInBytes: 0 }), {
