@@ -35,6 +35,24 @@ void t.test('pulling a stored image needs only HEAD, but also works if the regis
   t.equal((await store.pull(name)).id, id);
 });
 
+void t.test('a pull answers the best of several challenges, in any order', async (t) => {
+  const registry = await registryWithImage(t);
+  const store = await storeIn(t);
+  const bearer = `Bearer realm="http://${registry.host}/token"`;
+  for (const [challenges, wanted, auth] of [
+    [['Basic realm="a"', bearer], 'Bearer good', undefined],
+    [['Negotiate', 'basic realm="a"'], `Basic ${btoa('ann:a')}`, { username: 'ann', password: 'a' }],
+  ] as const) {
+    registry.intercept = ({ url = '', headers }, response) => {
+      if (headers.authorization === wanted) return false;
+      if (url.startsWith('/token')) response.end('{"token":"good"}');
+      else response.writeHead(401, { 'www-authenticate': [...challenges] }).end();
+      return true;
+    };
+    await t.resolves(store.pull(`${registry.host}/app`, auth), wanted);
+  }
+});
+
 void t.test('the target of a redirect is sent its own token, and not the pull’s credentials', async (t) => {
   const gateway = await registryWithImage(t);
   const registry = await registryWithImage(t);

@@ -54,8 +54,10 @@ export class RegistryClient {
   }
 
   async #renew({ headers, url }: Answer): Promise<void> {
-    const header = headers['www-authenticate'];
-    const challenge = parseChallenge((Array.isArray(header) ? header[0] : header) ?? '');
+    // a registry may repeat the header, once per scheme. Bearer comes first, because it also works without credentials
+    const offered = [headers['www-authenticate'] ?? []].flat();
+    const ofScheme = (pattern: RegExp): string | undefined => offered.find((header) => pattern.test(header));
+    const challenge = parseChallenge(ofScheme(/^bearer\b/i) ?? ofScheme(/^basic\b/i) ?? '');
     const { base, auth } = this.#endpoint;
     // the pull's credentials are only for the registry that the image names
     const own = url.origin === base.origin ? auth : (await userLogin(url.host, this.#repository))?.auth;
