@@ -1,4 +1,5 @@
 import { isInRange, proxyUrlOf } from '../../../base/net/environment-proxy.ts';
+import { withoutBrackets } from '../../../base/net/host-port.ts';
 import { ImageError } from '../image-error.ts';
 import { isLoopback } from './settings.ts';
 
@@ -7,8 +8,7 @@ import { isLoopback } from './settings.ts';
  * Go programs support both, but undici supports only host names.
  */
 function isExempt(host: string, noProxy: string): boolean {
-  if (noProxy.split(/[,\s]/).includes('*')) return true;
-  return (noProxy.match(/\d+\.\d+\.\d+\.\d+\/\d+/g) ?? []).some((range) => isInRange(host, range));
+  return noProxy.split(/[,\s]/).some((entry) => entry === '*' || isInRange(withoutBrackets(host), entry));
 }
 
 export const noProxyOf = (environment = process.env): string =>

@@ -66,6 +66,7 @@ void t.test('proxyFor reads the proxy environment variables as Go does, and repo
   t.equal(proxyFor(registry, { https_proxy: 'proxy:1', no_proxy: 'localhost, *' }), undefined);
   t.equal(proxyFor(registry, { https_proxy: 'proxy:1', no_proxy: '', NO_PROXY: '*' }), undefined);
   t.equal(proxyFor(new URL('https://10.1.2.3'), { https_proxy: 'proxy:1', NO_PROXY: '10.0.0.0/8' }), undefined);
+  t.equal(proxyFor(new URL('https://[fd00::5]'), { https_proxy: 'proxy:1', NO_PROXY: 'a.test,FD00::/8' }), undefined);
   t.equal(proxyFor(new URL('http://localhost:5000'), { http_proxy: 'ftp://proxy' }), undefined);
   t.throws(() => proxyFor(registry, { HTTPS_PROXY: 'ftp://proxy' }), { message: /^HTTPS_PROXY must be .*socks5h:/ });
   t.end();
