@@ -324,3 +324,14 @@ void t.test('a node that the cloud provider has not initialized is a problem, un
   t.match(await problemsAt(60), [{ cause: { what: 'is not initialized' } }]);
   t.strictSame(await problemsAt(5), []);
 });
+
+void t.test('a claim has grown once its capacity reaches its request, in any notation', async (t) => {
+  const failed = eventOf('PersistentVolumeClaim/data', 'VolumeResizeFailed', 'the driver is busy');
+  for (const [storage, problems] of Object.entries({ '2G': 0, '2e9': 0, '2Gi': 0, '1G': 1 })) {
+    const grown = objectOf('v1/PersistentVolumeClaim', 'data', {
+      spec: { resources: { requests: { storage: '2G' } } },
+      status: { phase: 'Bound', capacity: { storage } },
+    });
+    t.equal((await problemsIn([grown, failed])).length, problems, storage);
+  }
+});

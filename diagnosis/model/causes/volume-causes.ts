@@ -1,4 +1,5 @@
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
 import { hasStorageClass } from '../../../api/volumes/binding.ts';
@@ -126,7 +127,8 @@ export function claimCause(claim: PersistentVolumeClaim, cluster: ClusterView): 
   if (
     resize === undefined ||
     resize.reason.endsWith('Successful') ||
-    capacity?.['storage'] === claim.spec?.resources?.requests?.['storage']
+    amountOf('storage', capacity?.['storage'] ?? '0') >=
+      amountOf('storage', claim.spec?.resources?.requests?.['storage'] ?? '0')
   )
     return undefined;
   return warning(

@@ -44,10 +44,15 @@ function unresolvedHosts(suspect: Suspect): string[] {
 /** Returns the Service for a host name or cluster IP. The DNS name of a headless Service's pod also matches. */
 function serviceAt(host: string, { pod, cluster }: Suspect): Service | undefined {
   const own = namespaceOf(pod);
-  const labels = host.replace(/\.svc(\..*)?$/, '').split('.');
+  const labels = host
+    .toLowerCase()
+    .replace(/\.svc(\..*)?$/, '')
+    .split('.');
   const named = (name = '', namespace = own): Service | undefined => cluster.get(kindIds.Service, namespace, name);
   if (/^[\d.]+$/.test(host))
-    return listOf<Service>(cluster, kindIds.Service).find(({ spec }) => spec?.clusterIP === host);
+    return listOf<Service>(cluster, kindIds.Service).find(
+      ({ spec }) => spec?.clusterIP === host || spec?.clusterIPs?.includes(host),
+    );
   const direct = labels.length <= 2 ? named(labels[0], labels[1]) : undefined;
   const parent = labels.length <= 3 ? named(labels[1], labels[2]) : undefined;
   return direct ?? (parent?.spec?.clusterIP === 'None' ? parent : undefined);

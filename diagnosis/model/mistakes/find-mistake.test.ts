@@ -64,6 +64,9 @@ const service = (name: string, namespace = 'shop', clusterIP = '10.96.0.7') => (
     }),
   ],
 });
+const dualStack = objectOf('v1/Service', 'db', {
+  spec: { clusterIP: 'fd00::7', clusterIPs: ['fd00::7', '10.96.0.7'], ports: [{ port: 5432 }] },
+});
 const refused = (message: string) => ({ status: ended(128, { reason: 'StartError', message }) });
 const probed = (log: string): Case => ({
   container: { readinessProbe: { httpGet: { port: 8080 } } },
@@ -160,6 +163,12 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED ::1:5432' }],
   [/port 80 of the Service db/, { ...service('db'), log: 'dial tcp 10.96.0.7:80: i/o timeout' }],
   [/port 80 of the Service db/, { ...service('db', 'data'), log: 'dial tcp db.data:80: i/o timeout' }],
+  [/port 80 of the Service db/, { ...service('db'), log: 'dial tcp DB.Shop:80: i/o timeout' }],
+  [/port 80 of the Service db/, { objects: [dualStack], log: 'dial tcp 10.96.0.7:80: i/o timeout' }],
+  ...['//data', '/./data//', 'data'].map((mountPath): [RegExp, Case] => [
+    /remove readOnly from the mount at \/data\./,
+    writing('/data/x', onHost, { mountPath, readOnly: true }),
+  ]),
   [/A server refuses/, { ...service('db'), log: 'dial tcp db.shop.example.com:443: connection refused' }],
   [/its own pod/, { spec: { initContainers: [{ name: 'once', restartPolicy: 'Never' }] }, log: 'ECONNREFUSED ::1:80' }],
   [/in the background/, { ...command('sh', '-c', 'web &'), status: ended(0) }],

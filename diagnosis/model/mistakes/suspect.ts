@@ -108,7 +108,8 @@ export const mountsOf = (suspect: Suspect): Mount[] =>
       : volume?.secret
         ? `the Secret ${volume.secret.secretName}`
         : `the volume ${mount.name}`;
-    const mountPath = mount.mountPath.replace(/\/$/, '');
+    // logs name the path that the runtime mounts: `/data` for `data`, `//data` and `/./data/`
+    const mountPath = `/${mount.mountPath}`.replace(/\/\.?(?=\/|$)/g, '');
     return { mount: { ...mount, mountPath }, field, title, volume, files: filesOf(suspect, volume, field) };
   });
 
