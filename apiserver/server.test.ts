@@ -16,7 +16,7 @@ const mergePatch = 'application/merge-patch+json';
 void t.test('two API servers on one store', async (t) => {
   const etcd = new MemoryEtcd();
   const one = await startTestServer({ etcdClient: etcd.client() });
-  const two = await startTestServer({ etcdClient: etcd.client(), ca: one.ca });
+  const two = await startTestServer({ etcdClient: etcd.client(), ca: one.ca, externalHostname: 'fd00::1' });
   t.teardown(async () => {
     await one.stop();
     await two.stop();
@@ -29,6 +29,11 @@ void t.test('two API servers on one store', async (t) => {
       const list = (await two.admin.request('GET', configMaps)).json as { items?: KubeObject[] };
       t.ok(list.items?.some((item) => item.metadata?.name === name));
     }
+  });
+
+  await t.test('discovery writes an IPv6 server address in brackets', async (t) => {
+    const { json } = await two.admin.request('GET', '/api');
+    t.match(json, { serverAddressByClientCIDRs: [{ serverAddress: /^\[fd00::1\]:\d+$/ }] });
   });
 
   await t.test('the ServiceCIDR of the default range is ready', async (t) => {

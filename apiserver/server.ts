@@ -1,6 +1,7 @@
 import { featuresOf, type Features } from '../api/schema/features.ts';
 import { machineTimeMs, sleep, systemClock } from '../base/clock.ts';
 import { createLog, type Log } from '../base/log.ts';
+import { hostPort } from '../base/net/host-port.ts';
 import { UserError } from '../base/user-error.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import { authenticationConfigMapHook } from './aggregation/authentication-config-map.ts';
@@ -222,7 +223,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     options,
     metrics,
     checks: [...healthChecks(client, storages, () => stopped !== undefined), ...hooks.checks],
-    serverAddress: `${options.externalHostname ?? host}:${options.securePort}`,
+    serverAddress: hostPort(options.externalHostname ?? host, options.securePort),
     requestTimeoutMs: options.requestTimeoutMs ?? requestTimeoutMsDefault,
   });
   const disconnect = (): Promise<void> => (options.etcdClient === undefined ? client.close() : Promise.resolve());
