@@ -36,7 +36,7 @@ function objectIn(bytes: Uint8Array, contentType: string): KubeObject | undefine
   try {
     if (hasProtobufPrefix(bytes)) return decodeObject(bytes);
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
-    return (contentType.includes('yaml') ? parseYaml(text).value : JSON.parse(text)) as KubeObject;
+    return (/yaml/i.test(contentType) ? parseYaml(text).value : JSON.parse(text)) as KubeObject;
   } catch {
     return undefined; // the request handler reports the error to the client
   }

@@ -223,7 +223,7 @@ void t.test('a request body is recorded only if the request is authorized and th
   const policy = readAuditPolicy(policyOf([{ level: 'Request' }]));
   const requestObject = (decision: string, text: string): unknown => {
     const info = { resource: 'configmaps', verb: 'create' };
-    const headers = { 'content-type': 'application/yaml' };
+    const headers = { 'content-type': 'Application/YAML; charset=utf-8' };
     const ctx = { ...fakeContext({ info, headers }), body: Buffer.from(text) };
     const record = new AuditRecord(ctx, policy(undefined, ctx.info), sink, () => 0);
     record.annotate('authorization.k8s.io/decision', decision);

@@ -91,6 +91,14 @@ void t.test('HttpServer', async (t) => {
     t.equal(await http2(identity, 10, true, {}), '200');
     t.strictSame(bodies.slice(-3), [10, 10, 10], 'even without Content-Type and Content-Length');
   });
+  await t.test('an Expect header in any case gets the answer 100', async (t) => {
+    const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));
+    t.teardown(() => session.destroy());
+    const stream = session.request({ ':method': 'POST', ':path': '/x', expect: '100-Continue' });
+    const first = Promise.race(['continue', 'response'].map((name) => once(stream, name).then(() => name)));
+    stream.end('x');
+    t.equal(await first, 'continue');
+  });
   await t.test('unread large responses do not block other requests on the same connection', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));
     const waiting = Array.from({ length: 4 }, () => session.request({ ':path': '/large' }));

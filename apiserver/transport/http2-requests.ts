@@ -203,7 +203,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       this.#answer(stream, bodyOf(stream));
       return;
     }
-    if (arrival.headers.expect === '100-continue') this.#writer.sendContinue(stream);
+    if (arrival.headers.expect?.toLowerCase() === '100-continue') this.#writer.sendContinue(stream);
     // enlarge the flow-control window only for a large body; a small one fits in the initial window, even with padding
     if (bodyBytes > unknownBodyBytesMax / 2) this.#writer.giveWindow(id, maxRequestBytes);
   }
