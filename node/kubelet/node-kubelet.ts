@@ -130,10 +130,7 @@ export class NodeKubelet implements Kubelet {
     await this.#services.server?.listen();
     this.#pods.addHandlers({
       added: (pod) => this.#set(pod),
-      updated: (before, pod) => {
-        if (before.metadata?.uid !== pod.metadata?.uid) this.#gone(before);
-        this.#set(pod);
-      },
+      updated: (_, pod) => this.#set(pod),
       deleted: (pod) => this.#gone(pod),
     });
     await this.#csi?.volumes.start();
