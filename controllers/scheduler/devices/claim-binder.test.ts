@@ -4,8 +4,10 @@ import { claimFinalizer } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ResourceClaim } from '../../../api/types/resource-v1.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
 import { deviceClasses, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { FakeInformers } from '../../manager/testing/fake-informers.ts';
@@ -107,4 +109,19 @@ void t.test('a slow response does not free a device that a later pod has reserve
   respond();
   await writing;
   t.ok(devices.assumedFor(claimAt('3')));
+});
+
+void t.test('deleteClaim keeps a finalizer that another client has just added', async (t) => {
+  const server = new FakeApiServer([resourceClaims]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(() => client.close().then(() => server.close()));
+  const { store } = server;
+  const cached = store.create(resourceClaims, 'default', { metadata: { name: 'gpu', finalizers: [claimFinalizer] } });
+  const finalizers = [claimFinalizer, 'example.com/billing'];
+  store.patch(resourceClaims, 'default', 'gpu', { metadata: { finalizers } }, '');
+  const binder = new ClaimBinder(client, undefined as never, new TestClock(), () => undefined, undefined as never);
+  await binder.deleteClaim(cached);
+  const { metadata } = store.find(resourceClaims, 'default', 'gpu') ?? {};
+  t.strictSame(metadata?.finalizers, ['example.com/billing']);
+  t.ok(metadata?.deletionTimestamp);
 });

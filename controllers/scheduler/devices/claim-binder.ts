@@ -200,10 +200,10 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   async deleteClaim({ metadata }: ResourceClaim): Promise<void> {
-    const { name = '', namespace, finalizers = [] } = metadata ?? {};
+    const { name = '', namespace } = metadata ?? {};
     try {
-      const others = finalizers.filter((each) => each !== claimFinalizer);
-      await this.#claims.patch(name, 'merge', { metadata: { finalizers: others } }, namespace);
+      const change = { metadata: { '$deleteFromPrimitiveList/finalizers': [claimFinalizer] } };
+      await this.#claims.patch(name, 'strategic', change, namespace);
       await this.#claims.delete(name, namespace);
     } catch (error) {
       if (!isNotFound(error)) throw error;
