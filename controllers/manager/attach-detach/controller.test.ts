@@ -265,3 +265,21 @@ void t.test('a ReadWriteOnce volume stays on one node while its attachment is mi
     ['n2'],
   );
 });
+
+void t.test('a volume stays attached until it is removed from its node’s status', async (t) => {
+  const { server, store, patch, attachments } = await withMountedVolume(t);
+  patch(volumeAttachments, attachments()[0]?.metadata?.name ?? '', { status: { attached: true } });
+  await eventually('it is listed', () => (store.get(nodes, '', 'n1') as Node).status?.volumesAttached?.length === 1);
+  let refusals = 0;
+  server.intercept = (_, path) => {
+    if (!path.endsWith('/nodes/n1/status')) return undefined;
+    refusals++;
+    return new FakeStatus(500, 'InternalError', 'not now');
+  };
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  patch(nodes, 'n1', { status: { volumesInUse: [] } });
+  await eventually('the write is repeated', () => refusals > 1);
+  t.equal(attachments().length, 1);
+  server.intercept = () => undefined;
+  await eventually('the volume is detached', () => attachments().length === 0);
+});

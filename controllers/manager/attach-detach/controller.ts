@@ -84,15 +84,21 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
   return hasTaint(node, outOfServiceTaint) || (leftMs <= 0 && !isReady(node));
 }
 
-/** Checks the node on the server first, because the cache may not show yet that the node uses the volume. */
+/**
+ * Checks the node on the server first: the cache may not show yet that the node uses the volume, and our write of
+ * `volumesAttached` may have failed.
+ */
 async function detach(
   client: KubeClient,
   attachment: VolumeAttachment,
+  uniqueName: string,
   isDue: (attachment: VolumeAttachment, node?: Node) => boolean,
 ): Promise<void> {
   const { nodeName } = attachment.spec;
   const node = await ifFound(client.resource(nodes).get(nodeName));
   if (!isDue(attachment, node)) throw new Error(`node ${nodeName} still uses volume "${volumeOf(attachment)}"`);
+  if (node?.status?.volumesAttached?.some(({ name }) => name === uniqueName))
+    throw new Error(`node ${nodeName} still lists volume "${volumeOf(attachment)}" as attached`);
   await ifFound(client.resource(volumeAttachments).delete(keyOf(attachment)));
 }
 
@@ -232,7 +238,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       // Write the status first, so that no kubelet mounts a volume that is being detached.
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
-      for (const each of due) await detach(client, each, isDue).catch(note);
+      for (const each of due) await detach(client, each, uniqueNameOf(each), isDue).catch(note);
       // An unmanaged node gets no new attachments, but keeps those that its pods use.
       const missing = [...wanted.values()].filter(
         (each) => !attachments.get(keyOf(each)) && isManaged(hosts.get(each.spec.nodeName)),
