@@ -226,3 +226,16 @@ void t.test('a candidate measures the lease’s duration by its own clock, despi
   await client.close();
   await server.close();
 });
+
+for (const [title, change, holder] of [
+  ['releases a lease that has changed since the last response', { metadata: { labels: { seen: 'yes' } } }, ''],
+  ['keeps a lease that another candidate has taken', { spec: { holderIdentity: 'b' } }, 'b'],
+] as const) {
+  void t.test(`stop ${title}`, async (test) => {
+    const { candidates, leading, lease } = await cluster(test, ['a'], { ...longTimes, retryPeriodMs: 100_000 });
+    await eventually('a leader', () => leading.size === 1);
+    candidates[0]?.server.store.patch(leases, 'kube-system', 'x', change, '');
+    await candidates[0]?.elector.stop();
+    test.equal(lease()?.holderIdentity, holder);
+  });
+}

@@ -320,17 +320,20 @@ class Campaign {
   }
 
   /** Releases the lease, so that others need not wait until it expires. */
-  async #release(): Promise<void> {
-    const lease = this.#observedLease;
-    if (!lease || this.observed.holderIdentity !== this.#options.identity) return;
-    const now = rfc3339Micro(this.#clock.nowMs());
-    const spec = { ...lease.spec, holderIdentity: '', leaseDurationSeconds: 1, renewTime: now, acquireTime: now };
+  async #release(isRetry = false): Promise<void> {
+    const limitMs = this.#options.witness === undefined ? Infinity : witnessedReleaseMs;
     try {
-      const limitMs = this.#options.witness === undefined ? Infinity : witnessedReleaseMs;
+      if (isRetry) this.#observe(await this.#request('GET', undefined, '', limitMs));
+      const lease = this.#observedLease;
+      if (!lease || this.observed.holderIdentity !== this.#options.identity) return;
+      const now = rfc3339Micro(this.#clock.nowMs());
+      const spec = { ...lease.spec, holderIdentity: '', leaseDurationSeconds: 1, renewTime: now, acquireTime: now };
       this.#observe(await this.#request('PUT', { ...lease, spec }, '', limitMs));
       this.#log.info({}, 'released the lease');
     } catch (error) {
-      this.#log.debug({ error: messageOf(error) }, 'could not release the lease; it will expire');
+      // our copy is outdated if the response to the last renewal was lost
+      if (isConflict(error) && !isRetry) await this.#release(true);
+      else this.#log.debug({ error: messageOf(error) }, 'could not release the lease; it will expire');
     }
   }
 
