@@ -84,17 +84,20 @@ export class ManagedSlices implements Source {
    */
   async apply(key: string, owner: KubeObject, plan: SlicePlan): Promise<void> {
     const create = isLeaving(owner) ? [] : plan.create;
-    this.#expectations.expect(
-      key,
-      create.length,
-      plan.remove.map((slice) => slice.metadata?.uid ?? ''),
-    );
+    const removedUids = plan.remove.map((slice) => slice.metadata?.uid ?? '');
+    this.#expectations.expect(key, create.length, removedUids);
+    let created = 0;
     try {
       for (const slice of plan.update) await this.#client.update(slice);
-      for (const slice of create) await this.#client.create(slice, splitKey(key).namespace);
+      for (const slice of create) {
+        await this.#client.create(slice, splitKey(key).namespace);
+        created++;
+      }
       for (const slice of plan.remove) await deleteByUid(this.#client, slice);
     } catch (error) {
-      this.#expectations.forget(key);
+      // Keep waiting for the slices that we did create, or the retry would create them again.
+      this.#expectations.creationObserved(key, create.length - created);
+      for (const uid of removedUids) this.#expectations.deletionObserved(key, uid);
       if (!isNamespaceTerminating(error)) throw error;
     }
   }
