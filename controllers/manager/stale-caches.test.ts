@@ -11,6 +11,7 @@ import { sleep } from '../../base/clock.ts';
 import {
   configMaps,
   endpoints,
+  endpointSlices,
   leases,
   namespaces,
   nodes,
@@ -155,4 +156,38 @@ void t.test('a recreated pod keeps its devices while the cache still shows the o
   const users = () => (list(resourceClaims)[0]?.status?.reservedFor ?? []).map(({ name }) => name);
   await eventually('the claim is handled', () => !users().includes('gone'));
   test.strictSame(users(), ['p']);
+});
+
+void t.test('Endpoints whose creation seemed to fail are deleted with their Service', async (test) => {
+  const { store, server, create, list, freeze } = await start(test, 'endpoints-controller');
+  await freeze('/api/v1/endpoints');
+  const storeObject = store.create.bind(store);
+  store.create = (ref, ...rest) => {
+    const stored = storeObject(ref, ...rest);
+    if (ref.resource === 'endpoints') throw new FakeStatus(504, 'Timeout', 'the outcome is unknown');
+    return stored;
+  };
+  create(services, { metadata: { name: 'web' }, spec: { selector: { app: 'web' } } });
+  await eventually('they exist', () => list(endpoints).length === 1);
+  store.delete(services, 'default', 'web', undefined);
+  await sleep(200);
+  server.intercept = () => undefined;
+  await test.resolves(eventually('they are gone', () => list(endpoints).length === 0));
+});
+
+void t.test('an EndpointSlice is not created again because a later write fails', async (test) => {
+  const { server, create, list, freeze } = await start(test, 'endpointslice-controller');
+  await freeze('/apis/discovery.k8s.io/v1/endpointslices');
+  const frozen = server.intercept;
+  let creations = 0;
+  server.intercept = (method, path) =>
+    method === 'POST' && path.endsWith('/endpointslices') && ++creations === 2
+      ? new FakeStatus(500, 'InternalError', 'not now')
+      : frozen(method, path);
+  create(services, { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ipFamilies: ['IPv4', 'IPv6'] } });
+  await eventually('the second creation fails', () => creations >= 2);
+  await sleep(1500);
+  server.intercept = () => undefined;
+  await eventually('both families have a slice', () => list(endpointSlices).length >= 2);
+  test.equal(server.requests.filter((line) => /^POST .*\/endpointslices/.test(line)).length, 3);
 });

@@ -1,4 +1,4 @@
-import { isNamespaceTerminating } from '../../../client/api-errors.ts';
+import { isDeclined, isNamespaceTerminating } from '../../../client/api-errors.ts';
 import { deleteByUid } from '../../../client/delete-by-uid.ts';
 import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf, type KubeObject } from '../../../client/types.ts';
@@ -21,7 +21,7 @@ export function endpointsController(context: ControllerContext): Controller {
   const abandoned = new Map<string, string | undefined>();
   /** the keys of Endpoints that we have updated, until the cache shows the update */
   const updated = new Set<string>();
-  /** the keys of Endpoints that we have created, until the cache shows them */
+  /** the keys of Endpoints that we have or may have created, until the cache shows them */
   const created = new Set<string>();
   return reconciler(context, {
     name: 'endpoints',
@@ -60,7 +60,7 @@ export function endpointsController(context: ControllerContext): Controller {
       try {
         await resource.create(object, service.metadata?.namespace);
       } catch (error) {
-        if (!isRepeated) created.delete(key);
+        if (!isRepeated && isDeclined(error)) created.delete(key);
         // ignore the error if the namespace is being deleted, because the Service will be deleted too
         if (!isNamespaceTerminating(error)) throw error;
       }
