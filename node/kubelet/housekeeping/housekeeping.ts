@@ -1,4 +1,4 @@
-import { isPodActive } from '../../../api/pods/pod-phase.ts';
+import { isPodActive, isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
@@ -58,7 +58,9 @@ export class Housekeeping {
   constructor(options: HousekeepingOptions) {
     this.#options = options;
     this.#images = new ImageGarbage(options);
-    const active = (): Pod[] => options.pods().filter(isPodActive);
+    // a terminating pod uses the node until its processes have exited, which may take a long grace period
+    const isActive = (pod: Pod): boolean => isPodActive(pod) || (!isPodFinished(pod) && !options.hasEnded(pod));
+    const active = (): Pod[] => options.pods().filter(isActive);
     this.#shutdown = new NodeShutdown({ ...options, pods: active });
     this.#eviction = new EvictionManager({
       ...options,
