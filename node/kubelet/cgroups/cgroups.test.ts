@@ -105,3 +105,17 @@ void t.test('the CPU weight of all pods stays in the kernel’s range on a machi
   await podCgroupsOf(node as unknown as KubeletEnvironment, () => [])?.prepare(pod([container(both, both)]));
   t.equal(readFileSync(`${root}/kubepods/cpu.weight`, 'utf8'), '10000');
 });
+
+void t.test('the CPU shares of Burstable pods count terminating pods, but not finished ones', async (t) => {
+  const root = t.testdir();
+  const roots = { isUnified: false, folders: new Map([['cpu', root]]), all: [root] };
+  const running = pod([container({ cpu: '1' }, {})]);
+  const pods = (): Pod[] => [
+    running,
+    { ...running, metadata: { deletionTimestamp: '2027-01-01T00:00:00Z' } },
+    { ...running, status: { phase: 'Succeeded' } },
+    { ...running, status: { phase: 'Failed' } },
+  ];
+  await new PodCgroups({ roots, log: silentLog, driver: 'cgroupfs', pidsMax: -1, allPods: {}, pods }).prepare(running);
+  t.equal(readFileSync(`${root}/kubepods/burstable/cpu.shares`, 'utf8'), '2048');
+});

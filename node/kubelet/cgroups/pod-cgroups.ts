@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
+import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -113,9 +114,9 @@ export class PodCgroups {
     }
   }
 
-  /** Sets the CPU shares of the Burstable cgroup to the sum of its pods' requests. */
+  /** Sets the CPU shares of the Burstable cgroup to the sum of its unfinished pods' requests. */
   async #shareAmongBurstable(): Promise<void> {
-    const burstable = this.#options.pods().filter((pod) => qosClassOf(pod) === 'Burstable');
+    const burstable = this.#options.pods().filter((pod) => !isPodFinished(pod) && qosClassOf(pod) === 'Burstable');
     const millis = burstable.reduce((sum, pod) => sum + (podRequests(pod)['cpu'] ?? 0), 0);
     await this.#set(qosCgroupPath('Burstable'), { cpuShares: sharesOf(millis) });
   }
