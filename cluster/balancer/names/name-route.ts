@@ -143,7 +143,11 @@ export function nameRoute(host: string | undefined, path: string, objects: Named
   const key = labels.slice(-2).toReversed().join('/');
   const service = services.find((each) => keyOf(each) === key);
   const nameOf = ({ metadata }: Ingress): string => `${metadata?.name}.${metadata?.namespace}`;
-  const ingress = ingresses.find((each) => inner === `ingress.${nameOf(each)}` || (inner === nameOf(each) && !service));
+  // an Ingress' name may contain dots, so `v2.web` means the Service `web` only if that has a port `v2`
+  const namesService = service && (labels.length === 2 || portNamed(service, labels.slice(0, -2).join('.')));
+  const ingress = ingresses.find(
+    (each) => inner === `ingress.${nameOf(each)}` || (inner === nameOf(each) && !namesService),
+  );
   if (service !== undefined && ingress === undefined && labels.length <= 3) {
     const [id] = labels.slice(0, -2);
     const port = id === undefined ? webPortOf(service) : portNamed(service, id);
