@@ -50,6 +50,23 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     ['http://127.9.9.9:8080'],
   ],
   [
+    'a load balancer that has moved the UDP port of the same number',
+    service(
+      'LoadBalancer',
+      [{ port: 443, protocol: 'UDP' }, { port: 443 }],
+      [
+        {
+          ip: '127.9.9.9',
+          ports: [
+            { port: 443, protocol: 'UDP', error: 'kuorum.dev/open-at-8443' },
+            { port: 443, protocol: 'TCP' },
+          ],
+        },
+      ],
+    ),
+    ['https://127.9.9.9'],
+  ],
+  [
     'a load balancer address that only nodes can reach',
     service('LoadBalancer', [{ port: 80, nodePort: 30080 }], [{ ip: '192.0.2.7' }]),
     ['http://127.0.0.1:30080'],
