@@ -39,3 +39,9 @@ void t.test('many findings with one cause are printed as one', async (t) => {
     1000,
   );
 });
+
+void t.test('a finding lists an affected object of the same name in another namespace', async (t) => {
+  const named = (namespace: string) => ({ kind: 'Service', namespace, name: 'db' });
+  const finding = { ...job('db', 'quota'), ...named('data'), affected: [named('data'), named('shop')] };
+  t.match(findingTexts([finding], 0)[0], /Affects: service\/db in shop$/);
+});

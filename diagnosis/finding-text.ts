@@ -35,7 +35,8 @@ export const eventLines = (events: readonly EventNote[], nowMs: number): string[
 const pathOf = ({ kind, name }: Named): string => `${kind.toLowerCase()}/${name}`;
 
 function affectedText(finding: Finding): string {
-  const others = finding.affected.filter((each) => pathOf(each) !== pathOf(finding) && each.kind !== 'ReplicaSet');
+  const isSubject = (each: Named): boolean => each.namespace === finding.namespace && pathOf(each) === pathOf(finding);
+  const others = finding.affected.filter((each) => !isSubject(each) && each.kind !== 'ReplicaSet');
   const pods = others.filter(({ kind }) => kind === 'Pod');
   const rest = others
     .filter(({ kind }) => kind !== 'Pod')
