@@ -2,7 +2,7 @@ import t from 'tap';
 import { dayMs } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
-import { changesIn, historyText, revisionAt } from './history.ts';
+import { changesIn, historyText, isNamed, revisionAt } from './history.ts';
 
 /** Returns the history lines for an object's states, without time and revision. An undefined state means deletion. */
 function markedLinesOf(marks: string, ...states: (object | undefined)[]): string[] {
@@ -142,4 +142,41 @@ void t.test('a revision after the last change is reported like a late time', asy
     );
   }
   t.strictSame(late, [['99999', startMs + 4000]]);
+});
+
+void t.test("a history leaves out the cluster's own objects, but not others with similar names", async (t) => {
+  const cases: [apiVersion: string, kind: string, namespace: string, name: string, isShown: boolean][] = [
+    ['v1', 'Service', 'default', 'kubernetes', false],
+    ['v1', 'Service', 'shop', 'kubernetes', true],
+    ['example.com/v1', 'Service', 'default', 'kubernetes', true],
+    ['v1', 'Pod', 'kube-system', 'a', false],
+    ['v1', 'Pod', 'kube-prometheus', 'a', true],
+    ['v1', 'ConfigMap', 'shop', 'kube-root-ca.crt', false],
+    ['networking.k8s.io/v1', 'IPAddress', '', 'a', false],
+    ['ipam.cluster.x-k8s.io/v1beta1', 'IPAddress', 'shop', 'a', true],
+  ];
+  for (const [apiVersion, kind, namespace, name, isShown] of cases) {
+    const lines = linesOf({ apiVersion, kind, metadata: { namespace, name } });
+    t.equal(
+      lines.some((line) => line.endsWith('created')),
+      isShown,
+      `${apiVersion} ${kind} ${namespace}/${name}`,
+    );
+  }
+});
+
+void t.test('a history target with an API group names only objects of that group', async (t) => {
+  const versions = ['v1', 'serving.knative.dev/v1'];
+  const cases: [type: string, named: string[]][] = [
+    ['service', versions],
+    ['services.v1.', ['v1']],
+    ['services.serving', ['serving.knative.dev/v1']],
+    ['services.serving.knative.dev', ['serving.knative.dev/v1']],
+    ['services.v1.serving.knative.dev', ['serving.knative.dev/v1']],
+  ];
+  for (const [type, named] of cases) {
+    const matches = (apiVersion: string): boolean =>
+      isNamed({ apiVersion, kind: 'Service', metadata: { name: 'a' } }, `${type}/a`);
+    t.strictSame(versions.filter(matches), named, type);
+  }
 });

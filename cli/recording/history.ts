@@ -1,5 +1,6 @@
 import { dayMs } from '../../base/clock.ts';
 import { isDate } from '../../api/meta/time.ts';
+import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import { objectIn } from '../../base/json-object.ts';
 import type { KubeObject } from '../../client/types.ts';
@@ -74,10 +75,14 @@ export function* changesIn(backup: BackupFile): Generator<ObjectChange> {
   }
 }
 
-/** True if `target` names the object, as in `deployment/web`, `deployments/web` or `shop/deployment/web`. */
-export function isNamed({ kind = '', metadata }: KubeObject, target: string): boolean {
+/** True if `target` names the object, as in `deployment/web`, `deployments.apps/web` or `shop/deployment/web`. */
+export function isNamed({ apiVersion = '', kind = '', metadata }: KubeObject, target: string): boolean {
   const [name = '', what = '', namespace] = target.split('/').reverse();
-  const wanted = what.toLowerCase().split('.')[0]!;
+  const [wanted = '', ...rest] = what.toLowerCase().split('.');
+  const { group, version } = parseGroupVersion(apiVersion);
+  // as in kubectl, a version may precede the group, and the start of the group is enough
+  const isInGroup = (each: string): boolean => `${each}.`.startsWith(`${rest.join('.')}.`);
+  if (rest.length > 0 && ![group, `${version}.${group}`].some(isInGroup)) return false;
   const called = kind.toLowerCase();
   const plurals = [called, `${called}s`, `${called}es`, `${called.slice(0, -1)}ies`];
   return (
@@ -87,6 +92,15 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
 
 /** The default history omits these kinds, because their objects change all the time or exist in every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
+const systemNamespaces = new Set(['kube-system', 'kube-public', 'kube-node-lease']);
+/** True for objects that the cluster maintains for itself. A custom resource may have the same kind or name. */
+function isSystemObject({ apiVersion = '', kind = '', metadata }: KubeObject): boolean {
+  const { namespace = '', name } = metadata ?? {};
+  if (systemNamespaces.has(namespace)) return true;
+  const { group } = parseGroupVersion(apiVersion);
+  if (group !== '' && !group.endsWith('.k8s.io')) return false;
+  return noisyKinds.has(kind) || name === 'kube-root-ca.crt' || (namespace === 'default' && name === 'kubernetes');
+}
 const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
 /** A date with a time, or a Unix timestamp in any unit from seconds to nanoseconds. */
 const timeValue = String.raw`"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d[^"]*|(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?)"`;
@@ -95,11 +109,9 @@ function changesOnlyTimes(before: KubeObject, after: KubeObject): boolean {
   const lines = shownChanges(before, after);
   return lines.length > 0 && lines.every((line) => newTimeInAnnotation.test(line));
 }
-const isNoise = ({ object, object: { kind = '', metadata }, before, verb, by }: ObjectChange): boolean =>
+const isNoise = ({ object, object: { kind }, before, verb, by }: ObjectChange): boolean =>
   verb === 'was there' ||
-  noisyKinds.has(kind) ||
-  metadata?.namespace?.startsWith('kube-') === true ||
-  ['kubernetes', 'kube-root-ca.crt'].includes(metadata?.name ?? '') ||
+  isSystemObject(object) ||
   (verb === 'created' && by === 'kube-apiserver') ||
   (verb === 'changed' && changesOnlyTimes(before!, object)) ||
   (verb === 'changed' && kind === 'Node' && shownChanges(before!, object).every(isHeartbeat));
