@@ -23,6 +23,18 @@ import { commandName } from './greeting.ts';
 import { ProgressLine } from '../progress-line.ts';
 import { removeOldResult } from '../remove-old-result.ts';
 
+/** Gives each case its own file. Ids such as `web:2` and `web-2` yield the same name, so the later one gets a number. */
+export function recordingPaths(folder: string): (id: string) => string {
+  const idsByPath = new Map<string, string>();
+  return (id) => {
+    const name = id.replace(/[^\w.]+/g, '-').slice(0, 200);
+    let path = join(folder, `${name}.tgz`);
+    for (let i = 2; (idsByPath.get(path) ?? id) !== id; i++) path = join(folder, `${name}.${i}.tgz`);
+    idsByPath.set(path, id);
+    return path;
+  };
+}
+
 export interface ShakeFlags {
   readonly steps: string;
   readonly time?: string;
@@ -129,7 +141,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
   checkWritableFolder(folder);
   makeFolderSync(folder);
-  const recordingOf = (id: string): string => join(folder, `${id.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
+  const recordingOf = recordingPaths(folder);
   const { steps, account } = settings.scenario;
   const rights = account === undefined ? 'full access' : `the permissions of the ServiceAccount ${account}`;
   settings.note(`${counted(steps.length, 'step')}; the operator has ${rights}. First it runs without faults`);
