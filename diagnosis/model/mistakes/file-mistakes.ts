@@ -3,7 +3,15 @@ import { guess } from '../causes/cause.ts';
 import { containersIn, wordsOf } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
 import { shell } from './command-mistakes.ts';
-import { mountedFilesOf, mountsOf, originOf, logContains, type Mistake, type Suspect } from './suspect.ts';
+import {
+  mentionsPath,
+  mountedFilesOf,
+  mountsOf,
+  originOf,
+  logContains,
+  type Mistake,
+  type Suspect,
+} from './suspect.ts';
 
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
 const folderError = /is a directory|EISDIR|not a directory/i;
@@ -73,14 +81,14 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
           : `To mount one file, add subPath: ${closest(base, names) ?? names[0]}.`;
       return { why: `${mountPath} is a folder with the files of ${title}, not a file.`, advice, field };
     }
-    const isBelow = (line: string): boolean => line.includes(`${mountPath}/`);
+    const isBelow = (line: string): boolean => line.includes(`${mountPath}/`) && mentionsPath(line, mountPath);
     if (names && suspect.lines.some((line) => /read-only file system/i.test(line) && isBelow(line))) {
       const advice = 'Write elsewhere, or let an init container copy the files to an emptyDir.';
       return { why: `The program writes to ${mountPath}, but ${title} is always mounted read-only.`, advice, field };
     }
     if (
       volume?.persistentVolumeClaim &&
-      suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath))
+      suspect.lines.some((line) => /permission denied/i.test(line) && mentionsPath(line, mountPath))
     ) {
       const hasGroup = suspect.pod.spec?.securityContext?.fsGroup !== undefined;
       const first = hasGroup ? 'Set' : 'Set securityContext.fsGroup on the pod, or set';
@@ -136,7 +144,7 @@ export function placeMistakes(suspect: Suspect): Mistake[] {
 export const modeMistakes = (suspect: Suspect): Mistake[] =>
   mountsOf(suspect).flatMap(({ mount: { mountPath }, title, volume }) => {
     const type = (['configMap', 'secret'] as const).find((each) => volume?.[each] !== undefined);
-    const isDenied = suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath));
+    const isDenied = suspect.lines.some((line) => /permission denied/i.test(line) && mentionsPath(line, mountPath));
     if (volume === undefined || type === undefined || !isDenied) return [];
     const mode = volume[type]?.defaultMode ?? 0o644;
     if ((mode & 0o555) === 0o555) return [];

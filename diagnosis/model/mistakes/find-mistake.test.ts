@@ -334,3 +334,40 @@ void t.test('a probe that runs a command is not said to connect to a port', asyn
   const [finding] = await findingsOf({ ...probed('listening on port 3000'), container });
   t.equal(finding?.why, 'Readiness probe failed: connection refused');
 });
+
+void t.test('diagnose does not blame a mount for an error about a similar path', async (t) => {
+  const claim = writing('', { persistentVolumeClaim: { claimName: 'c' } });
+  const cases: readonly (readonly [blame: RegExp, own: string, others: string[], caseOf: (path: string) => Case])[] = [
+    [
+      /lacks permission for/,
+      '/data',
+      ['/data2/x', '/var/data/x', '/data.db'],
+      (path) => ({ ...claim, log: `mkdir ${path}: permission denied` }),
+    ],
+    [
+      /have the mode/,
+      '/c/x',
+      ['/cache/x', '/etc/c/x'],
+      (path) => ({ ...config({ mountPath: '/c' }), log: `open ${path}: permission denied` }),
+    ],
+    [
+      /always mounted read-only/,
+      '/c/x',
+      ['/etc/c/x'],
+      (path) => ({ ...config({ mountPath: '/c' }), log: `touch: ${path}: Read-only file system` }),
+    ],
+    [
+      /\/srv is read-only/,
+      '/srv',
+      ['/sr'],
+      (path) => ({ ...writing('/data/x', { hostPath: { path } }), ...notWritable }),
+    ],
+  ];
+  for (const [blame, own, others, caseOf] of cases)
+    for (const path of [own, ...others])
+      t.equal(
+        blame.test(JSON.stringify((await findingsOf(caseOf(path))).map(({ why, advice }) => [why, advice]))),
+        path === own,
+        path,
+      );
+});

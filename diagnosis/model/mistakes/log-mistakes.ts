@@ -3,7 +3,7 @@ import { guess, withGroups } from '../causes/cause.ts';
 import { wordsOf } from '../causes/spec-references.ts';
 import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
 import { grantAdvice } from './grant-advice.ts';
-import { mountsOf, type Mistake, type Mount, type Suspect } from './suspect.ts';
+import { mentionsPath, mountsOf, type Mistake, type Mount, type Suspect } from './suspect.ts';
 
 /** Computes the advice for a failing container (`suspect`). Returns undefined if the rule does not apply to it. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
@@ -51,7 +51,7 @@ const readOnlyAdvice: Advise = (suspect, line) => {
   const event = cluster
     .events(pod)
     .filter(({ reason, message }) => reason === 'HostPathNotWritable' && message.includes(' is read-only'))
-    .findLast(({ message }) => message.includes(hostPath ?? ''));
+    .findLast(({ message }) => hostPath === undefined || mentionsPath(message, hostPath));
   if (event !== undefined && (mount !== undefined || !isSet)) return `${event.message}.`;
   if (hostPath !== undefined)
     return `Make the host path writable. In Kuorum, list ${hostPath} in nodes.writablePaths in cluster.yaml, and run \`kuorum down\` and \`kuorum up\`.`;

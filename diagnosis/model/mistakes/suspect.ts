@@ -122,3 +122,9 @@ export const mountedFilesOf = (suspect: Suspect): Setting[] =>
 
 export const logContains = ({ lines }: Suspect, text: string | RegExp): boolean =>
   lines.some((line) => (typeof text === 'string' ? line.includes(text) : text.test(line)));
+
+/** True if the text mentions this path or one below it. `/data2` and `/var/data` do not count for `/data`. */
+export function mentionsPath(text: string, path: string): boolean {
+  const parts = text.split(path);
+  return parts.slice(1).some((after, i) => !/[\w-]$/.test(parts[i] ?? '') && !/^\.?[\w-]/.test(after));
+}
