@@ -19,7 +19,10 @@ function endpointRows(namespace: string, slices: readonly EndpointSlice[]): Rela
       return {
         level: state === 'ready' ? 'good' : 'wait',
         title: addresses.join(', '),
-        link: targetRef?.kind === 'Pod' ? { kind: 'pods', namespace, name: targetRef.name ?? '' } : undefined,
+        link:
+          targetRef?.kind === 'Pod'
+            ? { kind: 'pods', namespace: targetRef.namespace || namespace, name: targetRef.name ?? '' }
+            : undefined,
         texts: [portsText || 'no port', nodeName, state],
       };
     }),
