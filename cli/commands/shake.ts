@@ -23,7 +23,7 @@ import { commandName } from './greeting.ts';
 import { ProgressLine } from '../progress-line.ts';
 import { removeOldResult } from '../remove-old-result.ts';
 
-/** Gives each case its own file. Ids such as `web:2` and `web-2` yield the same name, so the later one gets a number. */
+/** Gives each case its own file. If two ids yield one name, as `web:2` and `web-2` do, the later gets a number. */
 export function recordingPaths(folder: string): (id: string) => string {
   const idsByPath = new Map<string, string>();
   return (id) => {

@@ -36,7 +36,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     service(
       'LoadBalancer',
       [{ port: 80, nodePort: 30080 }],
-      [{ ip: '127.0.0.1', ports: [{ port: 80, error: 'x/y' }] }],
+      [{ ip: '127.0.0.1', ports: [{ port: 80, protocol: 'TCP', error: 'x/y' }] }],
     ),
     ['http://127.0.0.1:30080'],
   ],
@@ -45,7 +45,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     service(
       'LoadBalancer',
       [{ port: 80 }],
-      [{ ip: '127.9.9.9', ports: [{ port: 80, error: 'kuorum.dev/open-at-8080' }] }],
+      [{ ip: '127.9.9.9', ports: [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }] }],
     ),
     ['http://127.9.9.9:8080'],
   ],

@@ -29,7 +29,7 @@ function localhostName(service: Service, port: ServicePort): string {
 function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): string | undefined {
   const balancers = spec?.type === 'LoadBalancer' ? (status?.loadBalancer?.ingress ?? []) : [];
   const balancer = balancers.find(({ ip }) => ip?.startsWith('127.'));
-  const portStatus = balancer?.ports?.find(({ port: own, protocol = 'TCP' }) => own === port && protocol === 'TCP');
+  const portStatus = balancer?.ports?.find((each) => each.port === port && each.protocol === 'TCP');
   const open = portStatus === undefined ? port : openAt(portStatus);
   if (balancer !== undefined && open !== undefined) return `${balancer.ip}:${open}`;
   return nodePort ? `127.0.0.1:${nodePort}` : undefined;

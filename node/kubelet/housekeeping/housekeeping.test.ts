@@ -44,7 +44,7 @@ void t.test('a terminating pod that still runs can be evicted', async (t) => {
   const { node, clock, stopped } = fullNode({});
   node.start();
   t.teardown(() => node.stop());
-  await clock.advance(10_000);
+  clock.advance(10_000);
   await eventually('a pod is evicted', () => stopped.length > 0);
   t.strictSame(stopped, ['terminating']);
 });
