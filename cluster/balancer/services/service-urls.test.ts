@@ -36,7 +36,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     service(
       'LoadBalancer',
       [{ port: 80, nodePort: 30080 }],
-      [{ ip: '127.0.0.1', ports: [{ port: 80, error: 'x/y' }] }],
+      [{ ip: '127.0.0.1', ports: [{ port: 80, protocol: 'TCP', error: 'x/y' }] }],
     ),
     ['http://127.0.0.1:30080'],
   ],
@@ -45,9 +45,26 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     service(
       'LoadBalancer',
       [{ port: 80 }],
-      [{ ip: '127.9.9.9', ports: [{ port: 80, error: 'kuorum.dev/open-at-8080' }] }],
+      [{ ip: '127.9.9.9', ports: [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }] }],
     ),
     ['http://127.9.9.9:8080'],
+  ],
+  [
+    'a load balancer that has moved the UDP port of the same number',
+    service(
+      'LoadBalancer',
+      [{ port: 443, protocol: 'UDP' }, { port: 443 }],
+      [
+        {
+          ip: '127.9.9.9',
+          ports: [
+            { port: 443, protocol: 'UDP', error: 'kuorum.dev/open-at-8443' },
+            { port: 443, protocol: 'TCP' },
+          ],
+        },
+      ],
+    ),
+    ['https://127.9.9.9'],
   ],
   [
     'a load balancer address that only nodes can reach',
