@@ -24,6 +24,18 @@ void t.test('admissionFailure respects the node’s resources', (t) => {
       undefined,
     ],
     ['a port that is in use on all addresses', onPort('10.0.0.1'), [onPort('')], 'NodePorts'],
+    [
+      'the label of another operating system',
+      { metadata: { labels: { 'kubernetes.io/os': 'windows' } } },
+      [],
+      'PodOSSelectorNodeLabelDoesNotMatch',
+    ],
+    [
+      'a lack of resources is reported before a wrong node',
+      { spec: { ...pod({ cpu: '5' }).spec!, nodeSelector: { disk: 'ssd' } } },
+      [],
+      'OutOfcpu',
+    ],
   ];
   for (const [name, wanted, others, reason] of cases) {
     t.equal(admissionFailure(wanted, others, {}, allocatable)?.reason, reason, name);

@@ -8,13 +8,22 @@ import { isCritical } from '../eviction/rank-pods.ts';
 import { isExtended } from '../node/node-object.ts';
 import type { Failure } from '../plan/pod-record.ts';
 
-/** Returns why a node refuses a pod. Runs only the checks that do not depend on the node's other pods. */
+const osLabel = 'kubernetes.io/os';
+
+function osFailure({ metadata, spec }: Pod, node: Node): Failure | undefined {
+  const os = node.metadata?.labels?.[osLabel] ?? 'linux';
+  if ((metadata?.labels?.[osLabel] ?? os) !== os) {
+    const message = `Failed to admit pod as the \`${osLabel}\` label doesn't match node label`;
+    return { reason: 'PodOSSelectorNodeLabelDoesNotMatch', message };
+  }
+  if ((spec?.os?.name ?? os) === os) return undefined;
+  return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" };
+}
+
+/** Returns why the labels or taints of a node exclude a pod. */
 export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
   if (!nodeMatchesPod(node, pod)) {
     return { reason: 'NodeAffinity', message: 'Predicate NodeAffinity failed' };
-  }
-  if (pod.spec?.os !== undefined && pod.spec.os.name !== (node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux')) {
-    return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" };
   }
   if (untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoExecute'])) {
     return { reason: 'TaintToleration', message: 'Predicate TaintToleration failed' };
@@ -48,12 +57,8 @@ export function admissionFailure(
   node: Node,
   allocatable: Amounts,
 ): Failure | undefined {
-  const refused = nodeFailure(pod, node);
+  const refused = osFailure(pod, node);
   if (refused) return refused;
-  const taken = others.flatMap(hostPortsOf);
-  if (hostPortsOf(pod).some((port) => taken.some((other) => portsClash(port, other)))) {
-    return { reason: 'NodePorts', message: 'Predicate NodePorts failed' };
-  }
   const out = (name: string, requested: number, used: number, capacity: number): Failure => ({
     reason: `OutOf${name}`,
     message: `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`,
@@ -67,6 +72,12 @@ export function admissionFailure(
     const used = others.reduce((sum, other) => sum + (podRequests(other)[name] ?? 0), 0);
     const capacity = allocatable[name] ?? 0;
     if (requested > 0 && used + requested > capacity) return out(name, requested, used, capacity);
+  }
+  const excluded = nodeFailure(pod, node);
+  if (excluded) return excluded;
+  const taken = others.flatMap(hostPortsOf);
+  if (hostPortsOf(pod).some((port) => taken.some((other) => portsClash(port, other)))) {
+    return { reason: 'NodePorts', message: 'Predicate NodePorts failed' };
   }
   return undefined;
 }
