@@ -10,7 +10,7 @@ import { onMachine } from '../../runtime/on-machine.ts';
 import { containerConfigOf } from './container-config.ts';
 import { environmentOf } from '../sources/environment.ts';
 import type { NodeFacts } from '../sources/field-ref.ts';
-import { StartError, ensureImage, type PullContext } from '../images/image-puller.ts';
+import { PullError, StartError, ensureImage, type PullContext } from '../images/image-puller.ts';
 import type { MissingImages } from '../missing-images.ts';
 import type { KubeletOptions } from '../kubelet-options.ts';
 import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
@@ -143,9 +143,9 @@ async function imageVolumesOf(context: PullContext): Promise<Map<string, string>
 
 /** Adds advice to a pull error, for a cluster that has never reached a registry. */
 function adviseToLoad(error: unknown): never {
-  if (!(error instanceof StartError) || error.reason !== 'ErrImagePull') throw error;
+  if (!(error instanceof PullError)) throw error;
   const advice = 'No registry has answered yet. To run without a network, load the image with `kuorum image load`';
-  throw new StartError(error.reason, `${error.message}. ${advice}`, { cause: error });
+  throw new PullError(error.image, `${error.message}. ${advice}`, { cause: error });
 }
 
 /**

@@ -1,7 +1,6 @@
 import type { Container } from '../../../api/types/core-v1.ts';
-import { pullErrors } from '../images/arrived-images.ts';
 import { LostVolumeError, type EventSink } from './container-starter.ts';
-import type { StartError } from '../images/image-puller.ts';
+import { PullError, type StartError } from '../images/image-puller.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 
@@ -28,13 +27,13 @@ export function startFailed(
     record.mountFailure = { retryAtMs: nowMs + remountMs, delayMs: remountMs };
     return;
   }
-  if (pullErrors.has(error.reason)) {
+  if (error instanceof PullError) {
     const entry = nextBackoff(record.pulls.get(container.name), nowMs);
     record.pulls.set(container.name, entry);
     const retryAtMs = nowMs + entry.delayMs;
-    event('Warning', 'Failed', `Failed to pull image "${container.image}": ${error.message}`);
+    event('Warning', 'Failed', `Failed to pull image "${error.image}": ${error.message}`);
     event('Warning', 'Failed', `Error: ${error.reason}`);
-    const message = `Back-off pulling image "${container.image}"`;
+    const message = `Back-off pulling image "${error.image}"`;
     event('Normal', 'BackOff', message);
     const waiting = { reason: 'ImagePullBackOff', message: `${message}: ${error.message}`, retryAtMs };
     const repeated = record.waiting.has(container.name);

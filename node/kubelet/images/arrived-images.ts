@@ -3,7 +3,7 @@ import { elapsedMs, type Clock } from '../../../base/clock.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 
-export const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
+const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
 const recheckMs = 10_000;
 
 /**

@@ -64,7 +64,8 @@ void t.test(
       wildcard: ['.dockercfg', { ...old, [`*.0.0.1:${port}`]: login('me:secret') }],
     } as const;
     for (const [name, [key, content]] of Object.entries(files)) {
-      const secret: Secret = { metadata: { name }, data: { [key]: base64(JSON.stringify(content)) } };
+      const type = `kubernetes.io/${key.slice(1)}`;
+      const secret: Secret = { metadata: { name }, type, data: { [key]: base64(JSON.stringify(content)) } };
       node.server.store.create(secrets, 'default', secret);
       const containers = [{ name: 'c', image, imagePullPolicy: 'Always', command: ['true'] }];
       node.create(name, { restartPolicy: 'Never', containers, imagePullSecrets: [{ name }] });

@@ -58,3 +58,38 @@ void t.test('an image that is unusable without a pull gets an event with its own
     t.strictSame(events, [`Warning ${eventReason} why`, `Warning Failed Error: ${reason}`]);
   }
 });
+
+void t.test('only a Secret whose type is that of a pull secret provides credentials', async (t) => {
+  const users: unknown[] = [];
+  const call = async (method: string, { auth }: { auth?: { username: string } }) => {
+    if (method === 'PullImage') users.push(auth?.username);
+    return {};
+  };
+  const data = { '.dockerconfigjson': btoa('{"auths":{"a.test":{"username":"me"}}}') };
+  for (const type of ['kubernetes.io/dockerconfigjson', 'Opaque']) {
+    await ensureImage({
+      cri: { call },
+      pod: { spec: { imagePullSecrets: [{ name: 's' }] } },
+      container: { image: 'a.test/app' },
+      sources: { secret: async () => ({ type, data }) },
+      nowMs: () => 0,
+      event: () => {},
+    } as never);
+  }
+  t.strictSame(users, ['me', undefined]);
+});
+
+void t.test('a failed pull for an image volume names that image, not the container’s', async (t) => {
+  const events: string[] = [];
+  const event = (_type: string, _reason: string, message: string) => void events.push(message);
+  const call = async (method: string) => (method === 'PullImage' ? Promise.reject(new Error('not found')) : {});
+  const context = { cri: { call }, pod: {}, container: { image: 'data' }, nowMs: () => 0, event: () => {} };
+  await ensureImage(context as never).catch((error: StartError) =>
+    startFailed(newRecord('u'), { name: 'c', image: 'app' }, error, event, 0),
+  );
+  t.strictSame(events, [
+    'Failed to pull image "data": not found',
+    'Error: ErrImagePull',
+    'Back-off pulling image "data"',
+  ]);
+});

@@ -17,6 +17,16 @@ export class StartError extends Error {
   }
 }
 
+/** A pull has failed. `image` is the container's own, or that of one of its volumes. */
+export class PullError extends StartError {
+  readonly image: string;
+  constructor(image: string, message: string, options?: ErrorOptions) {
+    super('ErrImagePull', message, options);
+    this.image = image;
+  }
+}
+
+const pullSecretTypes = new Set<string | undefined>(['kubernetes.io/dockerconfigjson', 'kubernetes.io/dockercfg']);
 const pullTimeoutMs = 15 * 60_000;
 /**
  * Matches `registry:5000/path/of/image:tag@sha256:…`.
@@ -41,7 +51,7 @@ async function pullSecrets({ pod, sources, event }: PullContext): Promise<Secret
     const what = `Unable to retrieve some image pull secrets (${missing.join(', ')})`;
     event('Warning', 'FailedToRetrieveImagePullSecret', `${what}; attempting to pull the image may not succeed.`);
   }
-  return found.filter((secret) => secret !== undefined);
+  return found.filter((secret): secret is Secret => pullSecretTypes.has(secret?.type));
 }
 
 /** Tries the pull with each matching registry credential in turn. If all fail, the error lists their reasons. */
@@ -118,6 +128,6 @@ export async function ensureImage(context: PullContext): Promise<PulledImage> {
     const { image: pulled } = await cri.call('ImageStatus', { image: { image, annotations } });
     return { ref: pulled?.id ?? imageRef, user: userOf(pulled), tookMs };
   } catch (error) {
-    throw new StartError('ErrImagePull', messageOf(error), { cause: error });
+    throw new PullError(image, messageOf(error), { cause: error });
   }
 }
