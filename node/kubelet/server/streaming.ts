@@ -38,8 +38,10 @@ async function podOf(node: ServedNode, [, namespace = '', name = '']: readonly s
 
 /** Returns the runtime's id of a container. Undefined unless the container is running. */
 export function runningIdOf(pod: Pod, name: string): string | undefined {
-  const status = containerStatusOf(pod, name);
-  return status?.state?.running && runtimeIdOf(status.containerID ?? '');
+  const { state, lastState, containerID } = containerStatusOf(pod, name) ?? {};
+  // during its postStart hook, a container runs although its status says that it waits
+  const isStarting = state?.waiting !== undefined && containerID !== lastState?.terminated?.containerID;
+  return containerID && (state?.running || isStarting) ? runtimeIdOf(containerID) : undefined;
 }
 
 interface Streams {
