@@ -130,7 +130,7 @@ const cases: [title: string, run: () => Promise<unknown>, wanted: unknown][] = [
         spec: { ...spec!, overhead: { cpu: '100m' } },
         status: { allocatedResources: sums, resources: { requests: sums } },
       };
-      return [heldRequests(running), allocatedPod(running, { reason: 'Deferred', message: '' }).spec?.resources];
+      return [heldRequests(running), allocatedPod(running).spec?.resources];
     },
     [{ cpu: 1100 }, {}],
   ],

@@ -28,6 +28,7 @@ export interface PlanInput {
     | 'resources'
     | 'podResources'
     | 'resizePending'
+    | 'resizeFailure'
     | 'volumes'
     | 'mountFailure'
   >;
@@ -161,6 +162,12 @@ class Planner {
     return false;
   }
 
+  #resize(container: Container, { id }: ObservedContainer): void {
+    const retryAtMs = this.#input.record.resizeFailure?.retryAtMs ?? 0;
+    if (retryAtMs > this.#input.nowMs) this.wakeAtMs = Math.min(this.wakeAtMs, retryAtMs);
+    else this.actions.push({ type: 'resize-container', id, container });
+  }
+
   #keep(container: Container, found: ObservedContainer): boolean {
     const { record, pod } = this.#input;
     const resize = record.resizePending ? undefined : resizeOf(this.#input, container, found);
@@ -170,7 +177,7 @@ class Planner {
         ? { why: `Container ${container.name} resize requires restart`, graceMs: graceMsOf(pod) }
         : undefined);
     if (fault === undefined) {
-      if (resize === 'update') this.actions.push({ type: 'resize-container', id: found.id, container });
+      if (resize === 'update') this.#resize(container, found);
       const isStarting = record.startHooks.has(found.id);
       this.#waitsForHook ||= isStarting;
       return !isStarting;

@@ -5,7 +5,7 @@ import type { BackoffEntry, Retry } from './restart-backoff.ts';
 
 /**
  * Why a resize waits: it can never fit this node (Infeasible), the node lacks free resources now (Deferred), or a
- * container uses more memory than its new limit (Error).
+ * container uses more memory than its new limit or the runtime refuses the change (Error).
  */
 export interface ResizePending {
   readonly reason: 'Deferred' | 'Infeasible' | 'Error';
@@ -90,6 +90,10 @@ export interface PodRecord {
   readonly resources: Map<string, ResourceRequirements>;
   /** the pod-level resources that are in effect for each container, by container id */
   readonly podResources: Map<string, ResourceRequirements>;
+  /** the last version of the pod whose resources the node has granted; undefined before its admission */
+  allocated?: Pod;
+  /** set if the runtime has refused to resize a container */
+  resizeFailure?: ResizePending & Retry;
   /** why a requested resize has not been applied yet */
   resizePending: ResizePending | undefined;
   resizeWaitsSinceMs?: number;

@@ -4,10 +4,10 @@ import type { PodRecord } from './pod-record.ts';
 import { allocatedPod } from './resize.ts';
 
 /** A pod to which the node has allocated resources. */
-export type Holder = Pick<PodRecord, 'resizePending' | 'resizeWaitsSinceMs'> & { readonly pod: Pod };
+export type Holder = Pick<PodRecord, 'allocated' | 'resizePending' | 'resizeWaitsSinceMs'> & { readonly pod: Pod };
 
 /** Returns the pod with its currently allocated resources in place of the desired ones. */
-export const heldBy = ({ pod, resizePending }: Holder): Pod => allocatedPod(pod, resizePending);
+export const heldBy = ({ pod, allocated }: Holder): Pod => allocatedPod(pod, allocated);
 
 const priorityOf = ({ pod }: Holder): number => pod.spec?.priority ?? 0;
 const isGuaranteed = ({ pod }: Holder): number => Number(qosClassOf(pod) === 'Guaranteed');
@@ -26,7 +26,7 @@ export function othersAfterEarlierResizes(
   fits: (pod: Pod, beside: readonly Pod[]) => boolean,
 ): Pod[] {
   const held = new Map(others.map((other) => [other, heldBy(other)]));
-  const ownNow = allocatedPod(own.pod, { reason: 'Deferred', message: '' });
+  const ownNow = heldBy(own);
   const earlier = others.filter((other) => other.resizePending?.reason === 'Deferred' && byTurn(other, own) < 0);
   for (const other of earlier.toSorted(byTurn)) {
     const beside = [...held].flatMap(([holder, pod]) => (holder === other ? [] : [pod]));

@@ -56,10 +56,10 @@ void t.test('a container without a limit inherits its pod’s limit', async (t) 
   t.equal(how({ limits: { cpu: '1', memory: '2Mi' } }), 'restart');
 });
 
-void t.test('while a resize is pending, allocatedPod takes the resources from the pod’s status', async (t) => {
+void t.test('allocatedPod takes the resources from the last granted version, or else from the status', async (t) => {
   const { resources } = limited('1');
   const status = { name: 'c', resources, image: '', imageID: '', ready: true, restartCount: 0 };
   const pod = { ...podOf(limited('1000')), status: { containerStatuses: [status] } };
-  t.strictSame(allocatedPod(pod, { reason: 'Infeasible', message: '' }).spec?.containers, [limited('1')]);
-  t.equal(allocatedPod(pod, undefined), pod);
+  t.strictSame(allocatedPod(pod).spec?.containers, [limited('1')]);
+  t.strictSame(allocatedPod(pod, podOf(limited('2'))).spec?.containers, [limited('2')]);
 });

@@ -3,17 +3,14 @@ import { allContainerStatuses, mainAndInit } from '../../../api/pods/containers.
 import { hasPodLevelResources } from '../../../api/pods/pod-quantities.ts';
 import { amountOf, podRequests, type Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
-import type {
-  Container,
-  ContainerStatus,
-  Pod,
-  PodCondition,
-  ResourceRequirements,
-} from '../../../api/types/core-v1.ts';
+import type { Container, Pod, PodCondition, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { isRunning, newestOf, type ObservedContainer, type ObservedPod } from './observed-pod.ts';
 import type { PodRecord, ResizePending } from './pod-record.ts';
+import { nextRetry } from './restart-backoff.ts';
 
+const resizeRetryMsFirst = 2000;
 const resizable = ['cpu', 'memory'] as const;
 type Resizable = (typeof resizable)[number];
 
@@ -96,7 +93,7 @@ export function asksForResize(input: ResizeInput, observed: ObservedPod): boolea
 }
 
 /** Returns a copy of the pod in which each container's resources are taken from its entry in `statuses`. */
-export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]): Pod {
+export function withResourcesOf(pod: Pod, statuses: readonly Pick<Container, 'name' | 'resources'>[]): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
   const held = (container: Container): Container => ({
@@ -109,14 +106,28 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 }
 
 /**
- * Returns the pod with its allocated resources. While a resize is pending, they come from its status, not its spec. The
- * kubelet uses them when it restarts a container or admits another pod.
+ * Returns the pod with the resources that the node has granted to it: those of `allocated` or, after a kubelet restart,
+ * those in its status. The kubelet uses them when it starts a container or admits another pod.
  */
-export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
+export function allocatedPod(pod: Pod, allocated?: Pod): Pod {
   const { spec, status = {} } = pod;
-  if (pending === undefined || spec === undefined) return pod;
-  const resources = hasPodLevelResources(spec) ? (status.resources ?? spec.resources) : spec.resources;
-  return withResourcesOf({ ...pod, spec: { ...spec, resources } }, allContainerStatuses(pod));
+  if (allocated === pod || spec === undefined) return pod;
+  const granted = allocated ? allocated.spec?.resources : status.resources;
+  const resources = hasPodLevelResources(spec) ? (granted ?? spec.resources) : spec.resources;
+  const containers = allocated ? mainAndInit(allocated.spec) : allContainerStatuses(pod);
+  return withResourcesOf({ ...pod, spec: { ...spec, resources } }, containers);
+}
+
+export function requestsMore(pod: Pod, before: Pod): boolean {
+  const wanted = podRequests(pod);
+  const held = podRequests(before);
+  return resizable.some((name) => (wanted[name] ?? 0) > (held[name] ?? 0));
+}
+
+/** Records that the runtime has refused a resize, and when to try again. */
+export function resizeFailed(record: PodRecord, error: unknown, nowMs: number): void {
+  const retry = nextRetry(record.resizeFailure, resizeRetryMsFirst, nowMs);
+  record.resizeFailure = { reason: 'Error', message: messageOf(error), ...retry };
 }
 
 /** Returns why a resize must wait for room on the node. Undefined if the resized pod fits. */
@@ -169,7 +180,7 @@ export function resizeCondition(
   isResizing: boolean,
 ): Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'> | undefined {
   if (!isResizing && pending === undefined) return undefined;
-  if (pending === undefined || pending.reason === 'Error')
-    return { type: 'PodResizeInProgress', status: 'True', ...pending };
-  return { type: 'PodResizePending', status: 'True', ...pending };
+  if (pending === undefined) return { type: 'PodResizeInProgress', status: 'True' };
+  const { reason, message } = pending;
+  return { type: reason === 'Error' ? 'PodResizeInProgress' : 'PodResizePending', status: 'True', reason, message };
 }

@@ -28,7 +28,7 @@ import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
 import { forgetContainer, type PodRecord } from '../plan/pod-record.ts';
-import { allocatedPod, noteResources } from '../plan/resize.ts';
+import { allocatedPod, noteResources, resizeFailed } from '../plan/resize.ts';
 import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
 import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
@@ -99,12 +99,13 @@ export class PodActions {
   }
 
   async perform(record: PodRecord, observed: ObservedPod, action: Exclude<Action, StopAction>): Promise<void> {
-    const { cri } = this.#options;
+    const { cri, clock } = this.#options;
     if (action.type === 'mount-volumes') await this.#mountVolumes(record);
     else if (action.type === 'start-anew') await this.#startAnew(record, observed);
     else if (action.type === 'create-sandbox') await this.#createSandbox(record, observed, action.attempt);
     else if (action.type === 'start-container') await this.#start(record, observed, action);
-    else if (action.type === 'resize-container') await this.#resize(record, action);
+    else if (action.type === 'resize-container')
+      await this.#resize(record, action).catch((error: unknown) => resizeFailed(record, error, elapsedMs(clock)));
     else if (action.type === 'remove-container') await this.#remove(record, observed, action.id);
     else if (action.type === 'stop-sandbox') {
       await cri.call('StopPodSandbox', { podSandboxId: action.id });
@@ -281,7 +282,7 @@ export class PodActions {
 
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
     const { clock, hostIps, restartDelayMsMax } = this.#options;
-    const pod = record.pod && allocatedPod(record.pod, record.resizePending);
+    const pod = record.pod && allocatedPod(record.pod, record.allocated);
     const { signal } = record.termination;
     if (pod === undefined || signal.aborted) return;
     const { attempt, sandboxId, round, exitedMs } = action;
@@ -324,7 +325,7 @@ export class PodActions {
 
   async #resize(record: PodRecord, { id, container }: Resize): Promise<void> {
     const { cri, machineMemory, cgroups } = this.#options;
-    const { pod } = record;
+    const pod = record.allocated ?? record.pod;
     if (pod === undefined) return;
     // the kernel may refuse to lower the pod's limit until the container's is lowered, so `prepare` runs again below
     await cgroups?.prepare(pod);

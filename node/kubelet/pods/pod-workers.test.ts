@@ -191,3 +191,28 @@ void t.test('a postStart hook that the pod’s deletion interrupts is not report
   await eventually('the pod is gone', () => get('a') === undefined && reasons().includes('Killing'));
   t.notOk(reasons().includes('FailedPostStartHook'));
 });
+
+void t.test('a pod that shrinks during its image pull frees the room at once', async (t) => {
+  const requesting = (cpu: string): Pod => ({
+    metadata: { uid: 'u' },
+    spec: { containers: [container('c', { resources: { requests: { cpu } } })] },
+  });
+  let held: Pod[] | undefined;
+  const sandbox = { id: 's', state: sandboxState.ready, metadata: { attempt: 0 }, annotations: {} };
+  let pulls = 0;
+  const call = async (method: string) => {
+    if (method === 'PullImage' && ++pulls > 0) return longPull(t)();
+    return pulls > 0 ? { items: [] } : { items: [sandbox], status: sandbox, timestamp: 1 };
+  };
+  const admit = (_: Pod, others: Pod[]) => {
+    held = others;
+    return { reason: 'Test', message: '' };
+  };
+  const { workers } = runPod(t, 'app', longPull(t), { cri: { call }, admit });
+  workers.set(requesting('2'));
+  await eventually('the pull begins', () => pulls > 0);
+  workers.set(requesting('1'));
+  workers.set({ metadata: { uid: 'other' } });
+  await eventually('another pod is checked', () => held !== undefined);
+  t.strictSame(held?.[0]?.spec?.containers, requesting('1').spec?.containers);
+});

@@ -30,7 +30,7 @@ import {
 } from '../plan/pod-record.ts';
 import { podStatus, type StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAfterEarlierResizes, type Holder } from '../plan/resize-order.ts';
-import { asksForResize, memoryInUse } from '../plan/resize.ts';
+import { allocatedPod, asksForResize, memoryInUse, requestsMore } from '../plan/resize.ts';
 import type { ProbeManager } from '../probes/probe-manager.ts';
 import { watchProbes } from '../probes/watch-probes.ts';
 import { isStatic } from '../static/manifest.ts';
@@ -113,6 +113,8 @@ export class PodWorkers {
       return;
     }
     noteEdits(record, pod);
+    // free the room at once: the scheduler may use it while an image pull blocks this pod's worker
+    if (record.allocated && !requestsMore(pod, record.allocated)) record.allocated = pod;
     // a static pod without a mirror pod has no status in the API, so keep the one in memory
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
     if (pod.metadata?.deletionTimestamp !== undefined) record.termination.abort();
@@ -239,10 +241,12 @@ export class PodWorkers {
     return (await actions.resume(record, pod)) ? observePod(cri, record.uid) : observed;
   }
 
-  /** Returns the other pods that hold resources of the node. */
+  /** Returns the other pods that hold resources of the node. An evicted pod holds them until its phase is Failed. */
   #others(record: PodRecord): Holder[] {
     return [...this.#records.values()]
-      .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
+      .filter(({ admitted, pod }) => admitted || pod?.status?.startTime !== undefined) // or by an earlier kubelet
+      .filter((other) => other !== record && !other.finished && !other.deleted)
+      .filter(({ failure, status }) => !failure || (status !== undefined && !isPodFinished({ status })))
       .filter((other): other is PodRecord & Holder => other.pod !== undefined && !isPodFinished(other.pod));
   }
 
@@ -250,10 +254,14 @@ export class PodWorkers {
     const { resizePending, cri, clock } = this.#options;
     const others = (): Pod[] =>
       othersAfterEarlierResizes({ ...record, pod }, this.#others(record), (...pods) => !resizePending(...pods));
-    const grows = !isPodFinished(pod) && asksForResize({ pod, record }, observed);
-    record.resizePending = grows
-      ? (resizePending(pod, others()) ?? (await memoryInUse({ pod, record }, observed, cri)))
-      : undefined;
+    const input = { pod, record };
+    const isResizing = !isPodFinished(pod) && asksForResize(input, observed);
+    // a pod can also be resized before it has containers
+    const needsRoom = isResizing || requestsMore(pod, record.allocated ?? pod);
+    const pending = needsRoom && !isPodFinished(pod) ? resizePending(pod, others()) : undefined;
+    if (pending === undefined) record.allocated = pod; // before any await, so that no other pod takes the same room
+    if (!isResizing) record.resizeFailure = undefined;
+    record.resizePending = pending ?? (isResizing ? await memoryInUse(input, observed, cri) : undefined);
     record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? elapsedMs(clock));
   }
 
@@ -263,6 +271,7 @@ export class PodWorkers {
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
     const refusal = ranBefore ? undefined : this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
+    record.allocated = allocatedPod(pod);
     if (refusal === undefined) return;
     record.failure ??= { reason: refusal.reason, message: `Pod was rejected: ${refusal.message}` };
     this.#options.recorder.event(pods, pod, 'Warning', refusal.reason, refusal.message);

@@ -35,6 +35,7 @@ export interface StatusInput {
     | 'resources'
     | 'podResources'
     | 'resizePending'
+    | 'resizeFailure'
     | 'simulatedBecause'
   >;
   readonly probes: (containerId: string) => ProbeResults;

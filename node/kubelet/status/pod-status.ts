@@ -147,7 +147,7 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
     const since = old?.status === verdict.status ? old.lastTransitionTime : undefined;
     return { type, ...verdict, lastTransitionTime: since ?? rfc3339(input.nowMs), observedGeneration };
   });
-  const resize = resizeCondition(input.record.resizePending, isResizing(input));
+  const resize = resizeCondition(input.record.resizePending ?? input.record.resizeFailure, isResizing(input));
   if (resize !== undefined) {
     const old = before.find(({ type }) => type === resize.type);
     const lastTransitionTime = old?.lastTransitionTime ?? rfc3339(input.nowMs);
