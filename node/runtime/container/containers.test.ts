@@ -1,9 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { existsSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { Containers } from './containers.ts';
 import { Sandboxes } from '../pod/sandboxes.ts';
@@ -52,8 +53,8 @@ void t.test('a restart clears a container only if its record is absent or damage
 });
 
 void t.test('the runtime restarts although it cannot save what it finds, as on a full disk', async (t) => {
-  const folder = t.testdir({ containers: { a: {} }, sandboxes: { b: {} } });
-  await saveRecord(join(folder, 'containers', 'a'), { id: 'a', state: containerState.created });
+  const folder = t.testdir({ containers: { a: { seen: '', exit: '1' } }, sandboxes: { b: {} } });
+  await saveRecord(join(folder, 'containers', 'a'), { id: 'a', state: containerState.running });
   await saveRecord(join(folder, 'sandboxes', 'b'), { id: 'b', state: sandboxState.ready, own: ['ipc'], ip: '' });
   const partsIn = (name: string) => ({
     folder: join(folder, name),
@@ -79,4 +80,72 @@ void t.test('a prefix of an id finds a container or a sandbox only if it is uniq
     all.records.delete('ab1');
     t.equal(all.get('a').id, 'ab2');
   }
+});
+
+/** Saves the record of a container `a` in a stopped sandbox, as a killed runtime has left it. */
+async function leftContainer(t: Test, state: number, files: Record<string, string> = {}) {
+  const folder = t.testdir({ a: files });
+  const own = join(folder, 'a');
+  await saveRecord(own, { id: 'a', state, config: { logPath: '' } });
+  const parts = {
+    folder,
+    clock: systemClock,
+    sandboxes: { records: new Map() },
+    commands: { remove: async () => {} },
+    cgroups: { oomKills: () => 0, removeEmpty: async () => {} },
+    onEnd: () => {},
+  };
+  const makePipes = () => execFileSync('mkfifo', ['stdout', 'stderr', 'seen'], { cwd: own });
+  return {
+    own,
+    makePipes,
+    open: (more = {}) => Containers.open({ ...parts, ...more } as never),
+    /** starts a supervisor that runs `script` in place of the OCI runtime */
+    async supervise(script: string) {
+      makePipes();
+      const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
+      const command = ['sh', '-c', `touch begun; ${script}`];
+      const supervisor = spawn('sh', ['-c', supervise, 'sh', ...command], { cwd: own, stdio: 'ignore' });
+      t.teardown(() => supervisor.kill());
+      await eventually('the supervisor runs', () => existsSync(join(own, 'begun')));
+      return supervisor;
+    },
+  };
+}
+
+void t.test('a container that a killed runtime never launched has not failed', async (t) => {
+  for (const state of [containerState.created, containerState.running]) {
+    const { open } = await leftContainer(t, state);
+    t.equal((await open()).get('a').state, containerState.created);
+  }
+});
+
+void t.test('a restarted runtime adopts a container that is still starting', async (t) => {
+  const { open, supervise } = await leftContainer(t, containerState.running);
+  await supervise('sleep 0.3; echo $$ >pid; exit 3');
+  const record = (await open()).get('a');
+  await eventually('the container has exited', () => record.state === containerState.exited);
+  t.equal(record.exitCode, 3);
+});
+
+void t.test('a restarted runtime reports why a start has failed, and ends the supervisor', async (t) => {
+  const files = { 'runtime.log': '{"level":"error","msg":"no such program"}' };
+  const { open, supervise } = await leftContainer(t, containerState.running, files);
+  const supervisor = await supervise('exit 1');
+  t.hasStrict((await open()).get('a'), { reason: 'StartError', message: 'no such program' });
+  await eventually('the supervisor has exited', () => supervisor.exitCode !== null);
+});
+
+void t.test('an exit file that a power failure has left empty does not mean success', async (t) => {
+  const { open, makePipes } = await leftContainer(t, containerState.running, { pid: '2147483647', exit: '' });
+  makePipes();
+  const record = await new Promise((onEnd, reject) => void open({ onEnd }).catch(reject));
+  t.hasStrict(record, { exitCode: 137, reason: 'Unknown' });
+});
+
+void t.test('a container whose removal was interrupted still releases its image', async (t) => {
+  const { open } = await leftContainer(t, containerState.exited);
+  const killed = await open({ images: { release: () => Promise.reject(new Error('killed')) } });
+  await t.rejects(killed.remove(killed.get('a')), /killed/);
+  t.strictSame([...(await open()).records.keys()], ['a'], 'the kubelet can remove it again');
 });

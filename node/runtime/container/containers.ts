@@ -1,6 +1,5 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { sleep, type Clock } from '../../../base/clock.ts';
 import { removeFolder } from '../../../base/files/remove-folder.ts';
 import type { Log } from '../../../base/log.ts';
@@ -28,7 +27,8 @@ import type { ExecRequest } from './exec-process.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
-import { SupervisedProcess, type Ending, type SupervisedOptions } from './supervised-process.ts';
+import { interruptedStartFailure, SupervisedProcess, wasLaunched } from './supervised-process.ts';
+import type { Ending, SupervisedOptions } from './supervised-process.ts';
 import { makeTraversable } from '../passable-folder.ts';
 import { heldLimits, limitBundle, writeBundle, type BundleFacts } from './write-bundle.ts';
 
@@ -61,6 +61,11 @@ export interface ContainersOptions {
 
 /** The exit code of a process that never ran, as in containerd. */
 const notStartedCode = 128;
+
+function markStartError(record: ContainerRecord, message: string, finishedAtMs: number): void {
+  const failure = { exitCode: notStartedCode, finishedAtMs, reason: 'StartError', message };
+  Object.assign(record, failure, { state: containerState.exited });
+}
 
 const hasLimits = ({ cpu = {}, memory = {} }: OciResources): boolean =>
   Object.keys(cpu).length + Object.keys(memory).length > 0;
@@ -177,8 +182,7 @@ export class Containers {
     } catch (error) {
       await supervision.log.close().catch(() => {}); // report the start error, not this one
       const message = messageOf(error);
-      const failure = { exitCode: notStartedCode, finishedAtMs: clock.nowMs(), reason: 'StartError', message };
-      Object.assign(record, failure, { state: containerState.exited });
+      markStartError(record, message, clock.nowMs());
       await Promise.all([saveRecord(folder, record), commands.remove(record.id)]);
       throw new Error(`failed to start the container: ${message}`, { cause: error });
     }
@@ -310,30 +314,22 @@ export class Containers {
     });
   }
 
-  /**
-   * Adopts a container of the previous runtime process. That process may have been killed in the middle of starting the
-   * container, so we check the pid file to see whether the container ever ran.
-   */
+  /** Adopts a container of the previous runtime process, which may have been killed while it started the container. */
   async #takeOver(record: ContainerRecord): Promise<void> {
-    const sandbox = this.#options.sandboxes.records.get(record.sandboxId);
-    if (record.state === containerState.running) {
-      const pid = await readFile(join(this.folderOf(record.id), 'pid'), 'utf8').catch(undefinedIfMissing);
-      if (pid) this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
-      else await this.#neverRan(record);
-    } else if (record.state === containerState.created && sandbox?.state !== sandboxState.ready) {
-      await this.#neverRan(record);
+    if (record.state !== containerState.running) return;
+    const folder = this.folderOf(record.id);
+    if (!(await wasLaunched(folder))) {
+      // its program has not run, so the kubelet may start it even if the pod's restartPolicy is Never
+      Object.assign(record, { state: containerState.created, startedAtMs: 0 });
+      return;
     }
-  }
-
-  async #neverRan(record: ContainerRecord): Promise<void> {
+    const message = await interruptedStartFailure(folder);
+    if (message === undefined) {
+      this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
+      return;
+    }
     await this.#options.commands.remove(record.id);
-    const finishedAtMs = this.#options.clock.nowMs();
-    Object.assign(record, {
-      state: containerState.exited,
-      exitCode: notStartedCode,
-      finishedAtMs,
-      reason: 'StartError',
-    });
+    markStartError(record, message, this.#options.clock.nowMs());
     await this.#saveExit(record);
   }
 
@@ -373,7 +369,8 @@ export class Containers {
     await unmountRoot(this.folderOf(id));
     const { images } = this.#options;
     await removeImageVolumes({ containerId: id, folder: this.folderOf(id), images });
-    await removeFolder(this.folderOf(id));
+    // remove the folder last: after a kill, only the folder tells the next runtime to release the image
     await images.release(id);
+    await removeFolder(this.folderOf(id));
   }
 }

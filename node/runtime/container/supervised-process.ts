@@ -60,6 +60,8 @@ export type OutputListener = (stream: OutputName, chunk: Buffer) => Promise<void
 
 const killedCode = 137;
 const pollMs = 200;
+/** How long a restarted runtime waits for a container that is still starting. The whole node waits meanwhile. */
+const interruptedStartMsMax = 10_000;
 
 /**
  * A container's process, which outlives the runtime's process. `start` launches it, and `resume` adopts it after a
@@ -94,14 +96,8 @@ export class SupervisedProcess {
     const command = hasTerminal ? withTerminal(options.command, 'tty') : options.command;
     const argv = ['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command];
     const supervisor = Number((await runProgram(argv, { cwd: folder })).split('\n').at(-1));
-    // a supervisor that is killed or finds the disk full leaves neither file
-    const lost = new AbortController();
-    const cancel = systemClock.every(pollMs, () => processStateOf(supervisor) === 'gone' && lost.abort());
-    await waitForFile(folder, ['pid', 'exit'], lost.signal).finally(cancel);
-    if (!existsSync(join(folder, 'pid'))) {
-      markSeen(folder);
-      throw new Error((await loggedError(join(folder, 'runtime.log'))) ?? 'the container did not start');
-    }
+    const failure = await startFailure(folder, () => processStateOf(supervisor) === 'gone');
+    if (failure !== undefined) throw new Error(failure);
     return new SupervisedProcess(await numberIn(join(folder, 'pid')), options);
   }
 
@@ -179,6 +175,38 @@ export class SupervisedProcess {
   }
 }
 
+/** Waits for a container to start. Resolves with the reason if it fails, and then lets the supervisor exit. */
+async function startFailure(folder: string, isLost: () => boolean): Promise<string | undefined> {
+  // a supervisor that is killed or finds the disk full leaves neither file
+  const lost = new AbortController();
+  const cancel = systemClock.every(pollMs, () => isLost() && lost.abort());
+  await waitForFile(folder, ['pid', 'exit'], lost.signal).finally(cancel);
+  if (existsSync(join(folder, 'pid'))) return undefined;
+  markSeen(folder);
+  return (await loggedError(join(folder, 'runtime.log'))) ?? 'the container did not start';
+}
+
+/** False if no supervisor was started in this folder, so the container's program cannot have run. */
+export const wasLaunched = async (folder: string): Promise<boolean> =>
+  (await stat(join(folder, 'seen')).catch(undefinedIfMissing)) !== undefined;
+
+/** Waits for a start that an earlier runtime has begun. Resolves with the reason if the container does not start. */
+export async function interruptedStartFailure(folder: string): Promise<string | undefined> {
+  if (existsSync(join(folder, 'pid'))) return undefined;
+  const deadlineMs = systemClock.monotonicMs() + interruptedStartMsMax;
+  return startFailure(folder, () => !hasSupervisor(folder) || systemClock.monotonicMs() > deadlineMs);
+}
+
+/** A pipe without a reader cannot be opened for writing, and only the supervisor reads `seen`. */
+function hasSupervisor(folder: string): boolean {
+  try {
+    closeSync(openSync(join(folder, 'seen'), O_WRONLY | O_NONBLOCK));
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'ENXIO';
+  }
+}
+
 /** Opens a named pipe for reading, and returns its descriptor. */
 async function openOutput(path: string): Promise<number> {
   const fd = await outlastShortage(() => openSync(path, O_RDONLY | O_NONBLOCK));
@@ -188,15 +216,16 @@ async function openOutput(path: string): Promise<number> {
   return fd;
 }
 
-/** Reads how the container in this folder exited. Sets `isLost` if the exit file is missing or unreadable. */
+/** Reads how the container in this folder exited. Sets `isLost` if the exit file is missing, empty or unreadable. */
 async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
   try {
-    return { code: Number(await readFile(path, 'utf8')), atMs: (await stat(path)).mtimeMs, isLost: false };
+    const code = Number.parseInt(await readFile(path, 'utf8'), 10);
+    if (!Number.isNaN(code)) return { code, atMs: (await stat(path)).mtimeMs, isLost: false };
   } catch (error) {
     undefinedUnlessShortage(error);
-    return { code: killedCode, isLost: true };
   }
+  return { code: killedCode, isLost: true };
 }
 
 /** Lets the supervisor exit. Does not block if it is already gone. */
