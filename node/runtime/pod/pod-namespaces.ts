@@ -66,15 +66,18 @@ export async function makeNamespaces(folder: string, settings: NamespaceSettings
     await makeOwnedNamespaces(folder, ids, own, prepare, values);
     return;
   }
-  for (const name of own) await writeFile(join(folder, name), '', { mode: 0o400 });
-  if (own.length === 0) return;
-  const namespaces = own.map((name) => `${flags[name]}=${join(folder, name)}`);
+  // a pod that needs no namespace gets an unused one, so that `hasNamespaces` can detect a reboot
+  const made: readonly PodNamespace[] = own.length > 0 ? own : ['ipc'];
+  for (const name of made) await writeFile(join(folder, name), '', { mode: 0o400 });
+  const namespaces = made.map((name) => `${flags[name]}=${join(folder, name)}`);
   await runProgram(['unshare', ...namespaces, 'sh', '-c', prepare, 'sh', ...values]);
 }
 
 /** Returns false after a reboot, when the files still exist but the namespaces do not. */
 export async function hasNamespaces(folder: string, own: readonly PodNamespace[]): Promise<boolean> {
-  const found = await Promise.all(own.map((name) => isNamespace(join(folder, name))));
+  // older versions created no namespace for a pod that needs none
+  const names = own.length > 0 ? own : await readNamesOrEmpty(folder);
+  const found = await Promise.all(names.map((name) => isNamespace(join(folder, name))));
   return found.every(Boolean);
 }
 

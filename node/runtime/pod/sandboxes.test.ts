@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
+import { namespaceMode, sandboxState } from '../../cri/types.ts';
+import { unmount } from '../oci/root-file-system.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
 
@@ -42,4 +44,18 @@ void t.test('a stopped pod keeps no mounts, so its /dev/shm takes no memory', { 
   t.not((await mounts()).length, 0);
   await client.call('StopPodSandbox', { podSandboxId });
   t.strictSame(await mounts(), []);
+});
+
+void t.test("a pod with the host's network and IPC needs a new sandbox after a reboot", { skip }, async (t) => {
+  const node = await testRuntime(t);
+  const namespaceOptions = { network: namespaceMode.node, ipc: namespaceMode.node, pid: namespaceMode.container };
+  const config = podNamed('agent', '', { securityContext: { namespaceOptions } });
+  const { podSandboxId } = await node.client.call('RunPodSandbox', { config });
+  await node.restart();
+  t.equal(node.runtime.sandboxes.get(podSandboxId).state, sandboxState.ready, 'but not after a restart of the runtime');
+  await node.restart(async () => {
+    const folder = join(node.folder, 'root', 'sandboxes', podSandboxId, 'namespaces');
+    for (const name of await readdir(folder)) await unmount(join(folder, name));
+  });
+  t.equal(node.runtime.sandboxes.get(podSandboxId).state, sandboxState.notReady);
 });
