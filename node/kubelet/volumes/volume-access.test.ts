@@ -1,4 +1,5 @@
-import { chmod, lstat, mkdir, mkdtemp, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import fs, { chmod, lstat, mkdir, mkdtemp, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -13,6 +14,7 @@ import { makeMountPoints } from './nested-mounts.ts';
 import { PodFiles } from '../pod-files.ts';
 import { placeSubPath, subPathOf } from './sub-path.ts';
 import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
+import { prepareVolume } from './volumes.ts';
 
 const needsRoot = process.getuid?.() === 0 ? false : 'only root may change the owner of a file';
 
@@ -50,6 +52,17 @@ void t.test("an fsGroup owns the pod's volumes", { skip: needsRoot }, async (t) 
   t.equal(await accessOf(volume), '0:1234 2777', 'the folder belongs to the group, too');
   t.equal(await accessOf(join(volume, '..data', 'key')), '0:1234 440', 'the group can read a file that root owns');
   t.equal(await accessOf(join(volume, '..data', 'token')), '77:1234 640');
+});
+
+void t.test('every user can write to an emptyDir whose creation was interrupted', async (t) => {
+  const context = { pod: podWith({}), podDir: await folderOf(t) };
+  const prepare = (): Promise<string> => prepareVolume(context as never, { name: 'cache', emptyDir: {} });
+  const { restore } = t.capture(fs, 'chmod', () => Promise.reject(new Error('killed')));
+  syncBuiltinESMExports();
+  await t.rejects(prepare(), /killed/);
+  restore();
+  syncBuiltinESMExports();
+  t.equal((await stat(await prepare())).mode & 0o777, 0o777);
 });
 
 void t.test('onlyUserOf returns a user only if all containers run as that user', (t) => {

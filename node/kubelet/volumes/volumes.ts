@@ -1,4 +1,5 @@
-import { chmod, mkdir, readdir } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { chmod, mkdir, readdir, rename } from 'node:fs/promises';
 import type {
   EmptyDirVolumeSource,
   KeyToPath,
@@ -169,7 +170,13 @@ async function allProjected(
 /** Creates an emptyDir. It sets the mode only on creation, so that a container's later changes are kept. */
 async function makeEmptyDir(context: VolumeContext, folder: string, source: EmptyDirVolumeSource): Promise<void> {
   const { pod, node, isSimulated } = context;
-  if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
+  if (!existsSync(folder)) {
+    // the folder gets its name last, so that a killed kubelet cannot leave it with the wrong mode
+    const unfinished = `${folder}.new`;
+    await mkdir(unfinished, { recursive: true });
+    await chmod(unfinished, 0o777);
+    await rename(unfinished, folder);
+  }
   if (source.medium === 'Memory' && isSimulated !== true) {
     const bytes = memoryVolumeBytes(pod, source, node.allocatable['memory'] ?? '0');
     await mountMemory(folder, bytes);
