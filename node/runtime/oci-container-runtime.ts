@@ -96,6 +96,10 @@ export class OciContainerRuntime {
       shortcomings,
       onEnd: (record) => made?.emit(containerEventType.stopped, record.sandboxId, record.id),
     });
+    // a power failure can empty a sandbox's record, and the kubelet finds containers only through their sandbox
+    for (const record of containers.records.values()) {
+      if (!sandboxes.records.has(record.sandboxId)) await containers.remove(record);
+    }
     const runtime = new OciContainerRuntime(options, {
       network,
       cgroups,

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import { namespaceMode, sandboxState } from '../../cri/types.ts';
@@ -58,4 +58,12 @@ void t.test("a pod with the host's network and IPC needs a new sandbox after a r
     for (const name of await readdir(folder)) await unmount(join(folder, name));
   });
   t.equal(node.runtime.sandboxes.get(podSandboxId).state, sandboxState.notReady);
+});
+
+void t.test('a restart removes the containers of a sandbox whose record is empty', { skip }, async (t) => {
+  const node = await testRuntime(t);
+  const { podSandboxId } = await startContainer(node.client, podNamed('job', node.logs), containerOf('true'));
+  await node.client.call('StopPodSandbox', { podSandboxId });
+  await node.restart(() => writeFile(join(node.folder, 'root', 'sandboxes', podSandboxId, 'record.json'), ''));
+  t.strictSame(await readdir(join(node.folder, 'root', 'containers')), []);
 });
