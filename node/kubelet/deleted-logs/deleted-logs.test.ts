@@ -67,3 +67,12 @@ for (const [call, code] of [
     t.strictSame(await readdir(join(dir, 'pods')), []);
   });
 }
+
+void t.test('DeletedLogs finishes the work of a killed kubelet', async (t) => {
+  const dir = t.testdir({ pods: { web: { app: { '0.log': 'x' }, 'pod.json': '' }, empty: {} } });
+  const logs = new DeletedLogs(join(dir, 'deleted'), systemClock);
+  for (const uid of ['web', 'empty']) await logs.keep({ metadata: { uid } }, join(dir, 'pods', uid));
+  await logs.stop();
+  t.strictSame((await logs.list())[0]?.containers, ['app']);
+  t.strictSame(await readdir(join(dir, 'pods')), []);
+});

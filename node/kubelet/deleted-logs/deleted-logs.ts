@@ -1,4 +1,4 @@
-import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
@@ -54,11 +54,12 @@ export class DeletedLogs {
     this.#cancel?.();
   }
 
-  /** Moves a deleted pod's log folder into the folder of kept logs. Does nothing if the pod has no logs. */
+  /** Moves a deleted pod's log folder into the folder of kept logs. Deletes it if the pod has no logs. */
   async keep({ metadata }: Pod, logDir: string): Promise<void> {
     const { namespace, name, uid = '', labels, ownerReferences } = metadata ?? {};
-    const containers = await readNamesOrEmpty(logDir);
-    if (containers.length === 0) return;
+    // a kubelet that was killed before the rename below has left the facts file
+    const containers = (await readNamesOrEmpty(logDir)).filter((each) => each !== factsFile);
+    if (containers.length === 0) return rmdir(logDir).catch(() => {}); // usually it does not exist
     const facts = { namespace, name, uid, labels, ownerReferences };
     const pod: DeletedPod = { metadata: facts, deletedAt: rfc3339(this.#clock.nowMs()), containers };
     const folder = join(this.#root, uid);
