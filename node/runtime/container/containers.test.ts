@@ -101,7 +101,7 @@ async function leftContainer(t: Test, state: number, files: Record<string, strin
     makePipes,
     open: (more = {}) => Containers.open({ ...parts, ...more } as never),
     /** starts a supervisor that runs `script` in place of the OCI runtime */
-    async supervise(script: string) {
+    supervise: async (script: string) => {
       makePipes();
       const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
       const command = ['sh', '-c', `touch begun; ${script}`];
