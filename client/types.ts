@@ -217,5 +217,12 @@ export const keyOf = (object: KubeObject): string => {
   return meta?.namespace ? `${meta.namespace}/${meta.name ?? ''}` : (meta?.name ?? '');
 };
 
+/** Returns the objects sorted by key. A cache lists them in the order of their last changes. */
+export const inKeyOrder = <T extends KubeObject>(objects: readonly T[]): T[] =>
+  objects
+    .map((object) => ({ object, key: keyOf(object) }))
+    .sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)))
+    .map(({ object }) => object);
+
 export const controllerOf = (object: KubeObject): OwnerReference | undefined =>
   object.metadata?.ownerReferences?.find((owner) => owner.controller);

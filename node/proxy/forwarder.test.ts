@@ -54,6 +54,31 @@ void t.test('a node port that was busy opens once it is free', async (t) => {
   await t.resolves(eventually('the endpoint answers', async () => (await answer()) === 'a'));
 });
 
+void t.test('of two Services that claim the same port, the first in name order gets it', async (t) => {
+  const nodePort = await freePort();
+  const ports = new Map<string, number>();
+  for (const name of ['a', 'b']) {
+    const server = createServer((socket) => socket.end(name));
+    t.teardown(() => void server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    ports.set(name, (server.address() as AddressInfo).port);
+  }
+  const spec = { type: 'NodePort', clusterIP: 'fd00::1', ports: [{ port: 80, nodePort }] };
+  const endpoints = [{ addresses: ['127.0.0.1'] }];
+  const forwarder = new Forwarder(['IPv4'], silentLog);
+  t.teardown(() => forwarder.stop());
+  for (const names of ['ab', 'ba']) {
+    await forwarder.write([], {
+      services: names.split('').map((name) => ({ metadata: { name }, spec })),
+      slicesOf: ({ metadata }: { metadata: { name: string } }) => [
+        { addressType: 'IPv4', ports: [{ port: ports.get(metadata.name) }], endpoints },
+      ],
+      view: { isSimulated: () => false },
+    } as never);
+    t.equal(await text(connect(nodePort, '127.0.0.1')), 'a', names);
+  }
+});
+
 void t.test('the node port of a dual-stack Service opens for both families', async (t) => {
   const nodePort = await freePort();
   const ports = ['TCP', 'UDP'].map((protocol) => ({ protocol, port: 80, nodePort }));

@@ -8,6 +8,7 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { systemRandom } from '../../base/random.ts';
 import { runRulesProgram } from '../../base/system/run-rules-program.ts';
+import { inKeyOrder } from '../../client/types.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort } from './forwarded-ports.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
@@ -141,14 +142,15 @@ export class Forwarder implements ServiceBackend {
     for (const service of restricted.filter((key) => !this.#restricted.has(key)))
       this.#log.warn({ service }, 'loadBalancerSourceRanges needs nftables or iptables; all clients can connect');
     this.#restricted = new Set(restricted);
+    const services = inKeyOrder(state.services);
     const ofFamily = (family: Family): ForwardedPort[] =>
-      state.services.flatMap((service) => forwardedPorts(service, state.slicesOf(service), family, state.view));
+      services.flatMap((service) => forwardedPorts(service, state.slicesOf(service), family, state.view));
     await this.#set(this.#families.flatMap(ofFamily));
   }
 
   async #set(ports: readonly ForwardedPort[]): Promise<void> {
     const served = ports.filter(({ targets }) => targets.length > 0);
-    // if Services claim the same port, the first one gets it
+    // if Services claim the same port, the first in name order gets it
     const wanted = new Map(served.toReversed().map((port) => [keyOf(port), port] as const));
     const hosts = new Set(ports.map(({ host }) => host).filter((host) => host !== '0.0.0.0' && host !== '::'));
     for (const [key, listener] of this.#listeners) {

@@ -4,7 +4,7 @@ import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
-import { keyOf } from '../../../client/types.ts';
+import { inKeyOrder, keyOf } from '../../../client/types.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type EndpointPlace, type Family } from '../endpoint-places.ts';
 import { hashOf, zoneFor } from '../flow-slots.ts';
@@ -288,7 +288,7 @@ export function iptablesRules(
   const inside = options.masqueradesAll === true ? [] : pods.map((cidr) => `-s ${cidr} -j RETURN`);
   const outside = [...inside, '-m addrtype --src-type LOCAL -j RETURN', setMark];
   writer.chain('nat', `${chainPrefix}-OUTSIDE`, pods.length > 0 || options.masqueradesAll ? outside : []);
-  for (const service of services) {
+  for (const service of inKeyOrder(services)) {
     if (!isProxied(service)) continue;
     const slices = slicesOf(service);
     for (const port of service.spec?.ports ?? []) new PortRules(service, port, slices, options, writer).write();

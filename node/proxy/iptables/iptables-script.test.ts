@@ -1,4 +1,5 @@
 import t from 'tap';
+import { shuffled } from '../../../base/testing/shuffled.ts';
 import { iptablesRules, servicesFrame } from './iptables-rules.ts';
 import { hookLines, noRules, readSaved, restoreScript, type IptablesRules } from './iptables-script.ts';
 
@@ -59,4 +60,14 @@ void t.test('restoreScript removes more chains than a call can have arguments', 
   const nat = new Map(Array.from({ length: 70_000 }, (_, i) => [`KUORUM-${i}`, []]));
   t.ok(restoreScript({ ...noRules, nat }, noRules, {}, Infinity).endsWith('-X KUORUM-69999\nCOMMIT\n'));
   t.end();
+});
+
+void t.test('the rules do not depend on the order of Services, even if they claim the same address', async (t) => {
+  const services = Array.from({ length: 40 }, (_, i) => ({
+    metadata: { namespace: 'x', name: `s${i}` },
+    spec: { clusterIP: `10.96.0.${i + 1}`, externalIPs: ['192.0.2.1'], ports: [{ port: 80 }] },
+  }));
+  const slices = [{ addressType: 'IPv4', ports: [{ port: 8080 }], endpoints: [{ addresses: ['10.244.1.3'] }] }];
+  const rules = (seed: number) => iptablesRules(shuffled(services, seed), () => slices, { family: 'IPv4', view });
+  for (let seed = 1; seed <= 5; seed++) t.equal(restoreScript(rules(0), rules(seed), {}, Infinity), '', `seed ${seed}`);
 });

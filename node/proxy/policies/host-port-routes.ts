@@ -8,6 +8,7 @@ import { ipFamily } from '../../../api/meta/ip.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import { targetText } from '../../../base/net/connect-target.ts';
+import { inKeyOrder } from '../../../client/types.ts';
 import type { Family } from '../endpoint-places.ts';
 import { zoneFor } from '../flow-slots.ts';
 import { addressOf, type PolicyView } from './policy-allowances.ts';
@@ -36,8 +37,8 @@ export function hostPortRoutes(
 ): HostPortRoute[] {
   if (policies.length === 0) return [];
   const anyAddress = family === 'IPv4' ? '0.0.0.0' : '::';
-  return pods.flatMap((pod) => {
-    const podIp = pod.spec?.nodeName === nodeName && !isPodFinished(pod) ? addressOf(pod, family) : undefined;
+  return inKeyOrder(pods.filter((pod) => pod.spec?.nodeName === nodeName && !isPodFinished(pod))).flatMap((pod) => {
+    const podIp = addressOf(pod, family);
     if (podIp === undefined) return [];
     const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
     return ports.flatMap(({ protocol = 'TCP', hostIP = '', hostPort, containerPort }) => {

@@ -1,7 +1,9 @@
 import t from 'tap';
 import type { NetworkPolicyEgressRule } from '../../../api/types/networking-v1.ts';
+import { shuffled } from '../../../base/testing/shuffled.ts';
 import { allowancesOf } from './policy-allowances.ts';
 import { policyRulesOfIptables } from './policy-iptables.ts';
+import { policyParts } from './policy-rules.ts';
 
 const system = { namespaceSelector: { matchLabels: { name: 'kube-system' } } };
 const view = {
@@ -57,4 +59,22 @@ void t.test('an egress rule allows the named ports of the pods in its ipBlock, a
     return rules.some((rule) => rule.startsWith('-d 10.244.1.2 -p tcp --dport 80 '));
   };
   t.strictSame(['0.0.0.0/0', '10.244.1.2/32', '10.245.0.0/16'].map(allows), [true, true, false]);
+});
+
+void t.test('the rules do not depend on the order of pods and policies', async (t) => {
+  const names = ['a', 'b', 'c', 'd'];
+  const containers = [{ name: 'c', ports: [{ name: 'web', containerPort: 80, hostPort: 8080 }] }];
+  const pods = names.map((name, i) => ({
+    metadata: { name, namespace: 'shop' },
+    spec: { nodeName: 'n', containers },
+    status: { podIP: `10.244.1.${i + 2}` },
+  }));
+  const ports = [{ port: 'web' }];
+  const spec = { podSelector: {}, ingress: [{ from: [{ podSelector: {} }], ports }], egress: [{ ports }] };
+  const policies = names.map((name) => ({ metadata: { name, namespace: 'shop' }, spec }));
+  const rules = (seed: number): unknown[] =>
+    [policyRulesOfIptables, policyParts].map((write) =>
+      write(shuffled(policies, seed), { ...view, pods: shuffled(pods, seed) }),
+    );
+  for (let seed = 1; seed <= 5; seed++) t.strictSame(rules(seed), rules(0), `seed ${seed}`);
 });

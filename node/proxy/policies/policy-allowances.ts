@@ -2,6 +2,7 @@
  * Finds out which traffic NetworkPolicies allow:
  * https://kubernetes.io/docs/concepts/services-networking/network-policies/
  */
+import { compareText } from '../../../api/meta/go-text.ts';
 import { cidrFamily, ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { mainAndSidecars } from '../../../api/pods/containers.ts';
@@ -10,6 +11,7 @@ import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
+import { inKeyOrder } from '../../../client/types.ts';
 import type { Family } from '../endpoint-places.ts';
 
 /** The built-in nameserver. It is not a pod, but it matches the selectors that policies use for the CoreDNS pods. */
@@ -187,7 +189,7 @@ class PolicyReader {
         : [],
     );
     const hasOnlyBlocks = peers.every(({ ipBlock }) => ipBlock !== undefined);
-    return { pods: hasOnlyBlocks ? undefined : pods.map((pod) => this.#addressOf(pod)), blocks };
+    return { pods: hasOnlyBlocks ? undefined : pods.map((pod) => this.#addressOf(pod)).sort(), blocks };
   }
 
   #port({ protocol = 'TCP', port, endPort }: NetworkPolicyPort, targets: readonly Pod[]): AllowedPort {
@@ -200,7 +202,7 @@ class PolicyReader {
         .filter((each) => each.name === port && (each.protocol ?? 'TCP') === protocol)
         .map(({ containerPort }) => ({ ip: this.#addressOf(pod), port: containerPort })),
     );
-    return { ...own, named };
+    return { ...own, named: named.sort((a, b) => compareText(a.ip, b.ip) || a.port - b.port) };
   }
 
   #addressOf(pod: Pod): string {
@@ -214,11 +216,11 @@ export function allowancesOf(
   view: PolicyView,
 ): { readonly policies: readonly AllowancesOfPolicy[]; readonly pods: readonly SelectedPod[] } {
   const pods = view.pods.filter((pod) => !isPodFinished(pod) && addressOf(pod, view.family) !== undefined);
-  const local = pods.filter(({ spec }) => spec?.nodeName === view.nodeName);
+  const local = inKeyOrder(pods.filter(({ spec }) => spec?.nodeName === view.nodeName));
   const namespaces = new Map(view.namespaces.map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}] as const));
   const selected = new Map<Pod, AllowancesOfPolicy[]>();
   const read: AllowancesOfPolicy[] = [];
-  for (const policy of policies) {
+  for (const policy of inKeyOrder(policies)) {
     const own = local.filter(
       ({ metadata }) =>
         metadata?.namespace === policy.metadata?.namespace &&
