@@ -1,6 +1,7 @@
 import { triggerAnnotation } from '../../../api/meta/annotations.ts';
 import { isReady } from '../../../api/meta/conditions.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import { compareText } from '../../../api/meta/go-text.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type {
   EndpointAddress,
@@ -97,7 +98,9 @@ function capped(groups: readonly { ports: EndpointPort[]; placed: AddressEntry[]
   subsets: EndpointSubset[];
   isOver: boolean;
 } {
-  const byIp = (a: AddressEntry, b: AddressEntry): number => (a.address.ip < b.address.ip ? -1 : 1);
+  // pods in the host's network share their node's address
+  const byIp = ({ address: a }: AddressEntry, { address: b }: AddressEntry): number =>
+    compareText(a.ip, b.ip) || compareText(a.targetRef?.uid ?? '', b.targetRef?.uid ?? '');
   let left = addressesMax;
   const take = (ready: boolean): EndpointAddress[][] => {
     const lists = groups.map(({ placed }) => placed.filter((p) => p.ready === ready).sort(byIp));
