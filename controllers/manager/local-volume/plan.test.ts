@@ -81,6 +81,7 @@ void t.test('any node that shares the volumes folder can use or remove a volume 
   t.notOk(isVolumeReachable(plan.volume, ready));
   t.equal(removerOf(plan.volume, [ready, shares('n2')])?.metadata?.name, 'n1', 'the selected node removes the volume');
   t.equal(removerOf(plan.volume, [shares('n2')])?.metadata?.name, 'n2', 'or another node, if the selected one is gone');
+  t.equal(removerOf(plan.volume, ['n3', 'n2', 'n4'].map(shares))?.metadata?.name, 'n2', 'always the same other node');
   t.equal(removerOf(plan.volume, []), undefined);
   t.end();
 });

@@ -16,6 +16,7 @@ import {
   volumesFolderAnnotation,
   volumesIdAnnotation,
 } from '../../../api/volumes/local-volumes.ts';
+import { inKeyOrder } from '../../../client/types.ts';
 
 export type Provision =
   | { readonly do: 'create'; readonly volume: PersistentVolume }
@@ -106,11 +107,11 @@ export type Removal = 'ask-node' | 'wait' | 'delete' | 'none';
 
 /**
  * Returns the node that must delete the volume's folder: the node that the scheduler selected for the volume or, if
- * that node is gone, another node that shares the folder.
+ * that node is gone, the first node by name that shares the folder.
  */
 export const removerOf = (volume: PersistentVolume, nodes: readonly Node[]): Node | undefined =>
   nodes.find(({ metadata }) => metadata?.name === volume.metadata?.annotations?.[selectedNode]) ??
-  nodes.find((node) => isShared(node) && isVolumeReachable(volume, node));
+  inKeyOrder(nodes.filter((node) => isShared(node) && isVolumeReachable(volume, node)))[0];
 
 /**
  * Plans the next step in deleting a released volume: first the node is asked to delete the folder, then the volume is
