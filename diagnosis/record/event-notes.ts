@@ -23,6 +23,13 @@ interface ApiEvent extends AnyObject {
 const keyOf = ({ apiVersion, kind, name, namespace, uid = '' }: ObjectReference = {}): string =>
   kind === 'Node' && !namespace && !apiVersion?.includes('/') ? `Node/${name}` : uid;
 
+/** the resourceVersion of each note's Event */
+const revisions = new WeakMap<EventNote, number>();
+
+/** Oldest first. Most Events have whole seconds and are listed by name, so the order of writes breaks ties. */
+const byTime = (a: EventNote, b: EventNote): number =>
+  a.lastAt.localeCompare(b.lastAt, 'en') || (revisions.get(a) ?? 0) - (revisions.get(b) ?? 0);
+
 /** Keeps each object's most recent Events, oldest first, even after the API server has deleted them. */
 export class EventNotes {
   readonly #byObject = new Map<string, Map<string, EventNote>>();
@@ -48,7 +55,7 @@ export class EventNotes {
     this.#byObject.delete(key);
     this.#byObject.set(key, notes);
     notes.delete(id);
-    notes.set(id, {
+    const note = {
       reason,
       message: message.slice(0, messageMax),
       isWarning: type === 'Warning',
@@ -56,10 +63,12 @@ export class EventNotes {
       lastAt: series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '',
       source: source?.component || reportingComponent,
       container,
-    });
+    };
+    notes.set(id, note);
+    revisions.set(note, Number(metadata?.resourceVersion) || 0);
     this.#versions.set(notes, ++this.#lastVersion);
     if (notes.size > notesMaxEach) {
-      const [oldest] = [...notes].reduce((a, b) => (b[1].lastAt < a[1].lastAt ? b : a));
+      const [oldest] = [...notes].reduce((a, b) => (byTime(b[1], a[1]) < 0 ? b : a));
       notes.delete(oldest);
     }
     if (this.#byObject.size > objectsMax) this.#byObject.delete(this.#byObject.keys().next().value ?? '');
@@ -79,6 +88,6 @@ export class EventNotes {
   about(uid: string, atMs = Infinity): EventNote[] {
     const notes = [...(this.#notesOf(uid)?.values() ?? [])];
     const known = atMs === Infinity ? notes : notes.filter(({ lastAt }) => Date.parse(lastAt) <= atMs);
-    return known.sort((a, b) => a.lastAt.localeCompare(b.lastAt, 'en'));
+    return known.sort(byTime);
   }
 }
