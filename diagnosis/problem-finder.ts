@@ -1,6 +1,6 @@
 import { Slices } from '../base/time/slices.ts';
 import { brokenSince, causeOf } from './model/causes/object-causes.ts';
-import { isInNamespace } from './model/object.ts';
+import { byLink, isInNamespace } from './model/object.ts';
 import { problemsOf, type Broken, type Problem } from './model/problems.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { RecordView, type HasAllObjects, type Unpacked } from './record/record-view.ts';
@@ -61,7 +61,7 @@ export class ProblemFinder {
       if (slices.isOver) await slices.next();
     }
     // group by cause before filtering by namespace, because a cause, such as a dead node, may be outside the namespace
-    const problems = problemsOf(broken).filter((problem) =>
+    const problems = problemsOf(broken.sort(byLink)).filter((problem) =>
       problem.broken.some((link) => isInNamespace(link, namespace)),
     );
     return { problems, objects };

@@ -1,3 +1,4 @@
+import { compareText } from '../../api/meta/go-text.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { isObject } from '../../base/json-object.ts';
 
@@ -56,3 +57,7 @@ export const groupOf = ({ apiVersion = '' }: AnyObject): string =>
 /** True if the object is in the namespace, or is that Namespace itself. '' matches all objects. */
 export const isInNamespace = (link: ObjectLink, namespace: string): boolean =>
   namespace === '' || link.namespace === namespace || (link.kind === 'namespaces' && link.name === namespace);
+
+/** Sorts objects by kind, namespace and name, so that a result does not depend on the order in which they arrived. */
+export const byLink = ({ link: a }: { link: ObjectLink }, { link: b }: { link: ObjectLink }): number =>
+  compareText(a.kind, b.kind) || compareText(a.namespace, b.namespace) || compareText(a.name, b.name);

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
+import { shuffled } from '../../base/testing/shuffled.ts';
 import { ProblemFinder } from '../problem-finder.ts';
 import { ago, eventOf, nowMs, objectOf, ownedBy, problemsIn, recordOf } from '../testing/problems-in.ts';
 import { bad } from './causes/cause.ts';
@@ -128,6 +129,13 @@ void t.test('each unhealthy object belongs to exactly one problem', async (t) =>
       if (cause.what === 'could not be checked') wrong.push(`seed ${seed}: ${subject.uid}: ${cause.why}`);
   }
   t.strictSame(wrong.slice(0, 10), []);
+});
+
+void t.test('the problems do not depend on the order in which the objects arrived', async (t) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { objects } = clusterOf(chooser(seed), false);
+    t.strictSame(await problemsIn(shuffled(objects, seed)), await problemsIn(objects), `seed ${seed}`);
+  }
 });
 
 void t.test('a healthy cluster has no problem', async (t) => {

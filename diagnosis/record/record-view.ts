@@ -6,7 +6,7 @@ import { addToGroup } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
 import { listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
-import type { ObjectLink } from '../model/object.ts';
+import { byLink, type ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 import { namedAt, objectsAt } from './past.ts';
 
@@ -50,7 +50,9 @@ export class RecordView implements ClusterView {
   }
 
   links(kind: string, namespace: string): ObjectLink[] {
-    return this.#ofKind(kind, namespace).map(({ link }) => link);
+    return this.#ofKind(kind, namespace)
+      .sort(byLink)
+      .map(({ link }) => link);
   }
 
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
@@ -65,9 +67,9 @@ export class RecordView implements ClusterView {
 
   pods(namespace: string, selector: LabelMatcher): Pod[] {
     const seen = new Set<string>();
-    return this.#ofKind('pods', namespace).flatMap((recorded) => {
-      const { link, owners, brief, labels, lastChange } = recorded;
-      if (!selector.matches(labels)) return [];
+    const selected = this.#ofKind('pods', namespace).filter(({ labels }) => selector.matches(labels));
+    return selected.sort(byLink).flatMap((recorded) => {
+      const { link, owners, brief, lastChange } = recorded;
       const isAsNow = (lastChange?.atMs ?? 0) <= this.#atMs;
       const likeness = isAsNow ? `${owners[0] ?? link.uid} ${brief.text}` : link.uid;
       if (seen.has(likeness)) return [];
