@@ -43,15 +43,19 @@ export const hasTls = ({ spec }: Ingress, wanted: string): boolean =>
     (hosts?.length ? hosts : ['']).some((host) => hostRank({ host }, wanted) !== undefined),
   ) === true;
 
+/** If Ingresses compete, the oldest wins. Their names break ties. */
+export function oldestFirst(ingresses: readonly Ingress[]): Ingress[] {
+  const age = (ingress: Ingress): string => `${ingress.metadata?.creationTimestamp} ${keyOf(ingress)}`;
+  return ingresses.toSorted((a, b) => (age(a) < age(b) ? -1 : 1));
+}
+
 /** Picks the backend for a request by Kubernetes' Ingress matching rules. `path` must not include the query string. */
 export function ingressBackend(
   ingresses: readonly Ingress[],
   host: string,
   path: string,
 ): Pick<Candidate, 'ingress' | 'backend'> | undefined {
-  const age = ({ metadata }: Ingress): string => `${metadata?.creationTimestamp}`;
-  const oldestFirst = ingresses.toSorted((a, b) => (`${age(a)} ${keyOf(a)}` < `${age(b)} ${keyOf(b)}` ? -1 : 1));
-  const candidates = oldestFirst.flatMap((ingress): Candidate[] => {
+  const candidates = oldestFirst(ingresses).flatMap((ingress): Candidate[] => {
     const { rules = [], defaultBackend } = ingress.spec ?? {};
     const ofRules = rules.flatMap((rule) => {
       const rank = hostRank(rule, host);

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { HTTPIngressPath, Ingress } from '../../../api/types/networking-v1.ts';
+import { shuffled } from '../../../base/testing/shuffled.ts';
 import { isLocalOrigin, localName, nameRoute } from './name-route.ts';
 
 const service = (name: string, ports: [number, string?][], more: Partial<Service['status']> = {}): Service => ({
@@ -156,4 +157,15 @@ void t.test('isLocalOrigin accepts only web pages that this machine serves', (t)
   ])
     t.notOk(isAllowed(origin), origin);
   t.end();
+});
+
+void t.test('if Ingresses of two controllers match, the route does not depend on their order', async (t) => {
+  const other = service('traefik', [[80]], { loadBalancer: { ingress: [{ ip: '127.8.8.8' }] } });
+  const rules = { 'shop.localhost': [path('/a', 'Prefix', 'web')], '': [path('/a', 'Prefix', 'web')] };
+  const ingresses = [ingress('a', rules, '127.9.9.9'), ingress('b', rules, '127.8.8.8')];
+  for (let seed = 1; seed <= 8; seed++) {
+    const named = { services: [controller, other], ingresses: shuffled(ingresses, seed) };
+    for (const host of ['shop.localhost', 'localhost'])
+      t.hasStrict(nameRoute(host, '/', named), { service: controller }, `${host}, seed ${seed}`);
+  }
 });

@@ -14,7 +14,7 @@ import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.t
 import { keyOf } from '../../../client/types.ts';
 import { aliasText } from '../services/silence.ts';
 import { httpsPortOf, portNamed, webPortOf } from '../services/web-port.ts';
-import { hasTls, ingressBackend, namesHost } from './ingress-backend.ts';
+import { hasTls, ingressBackend, namesHost, oldestFirst } from './ingress-backend.ts';
 
 export interface NamedObjects {
   readonly services: readonly Service[];
@@ -79,7 +79,7 @@ const addressesOf = ({ status }: Ingress | Service): string[] =>
 function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedObjects): Service | undefined {
   const { ingressClassName } = spec ?? {};
   const ofClass = ingresses.filter((other) => ingressClassName && other.spec?.ingressClassName === ingressClassName);
-  const addresses = [{ status }, ...ofClass].map(addressesOf).find(({ length }) => length > 0) ?? [];
+  const addresses = [{ status }, ...oldestFirst(ofClass)].map(addressesOf).find(({ length }) => length > 0) ?? [];
   const owners = services.filter((service) => addressesOf(service).some((address) => addresses.includes(address)));
   return owners.length === 1 ? owners[0] : undefined;
 }
@@ -126,7 +126,7 @@ function hostlessRoute(name: string, path: string, objects: NamedObjects): NameR
     ({ spec }) => spec?.defaultBackend ?? spec?.rules?.some(({ host }) => !host),
   );
   const matching = ingressBackend(hostless, name, path)?.ingress;
-  const chosen = matching ?? hostless.find((ingress) => controllerOf(ingress, objects));
+  const chosen = matching ?? oldestFirst(hostless).find((ingress) => controllerOf(ingress, objects));
   return chosen === undefined ? { kind: 'unknown' } : ingressRoute([chosen], name, path, objects);
 }
 
@@ -134,7 +134,7 @@ function hostlessRoute(name: string, path: string, objects: NamedObjects): NameR
 export function nameRoute(host: string | undefined, path: string, objects: NamedObjects): NameRoute {
   const { services, ingresses } = objects;
   const name = hostName(host);
-  const ofHost = ingresses.filter((ingress) => namesHost(ingress, name));
+  const ofHost = oldestFirst(ingresses.filter((ingress) => namesHost(ingress, name)));
   if (ofHost.length > 0) return ingressRoute(ofHost, name, path, objects);
   if (isMachine(name)) return hostlessRoute(name, path, objects);
   if (!name.endsWith(suffix)) return { kind: 'refused' };
@@ -161,6 +161,6 @@ export function nameRoute(host: string | undefined, path: string, objects: Named
     const own = firstHostOf(ingress);
     return withHost(ingressRoute([ingress], own, path, objects), own);
   }
-  const ofInner = ingresses.filter((each) => namesHost(each, inner));
+  const ofInner = oldestFirst(ingresses.filter((each) => namesHost(each, inner)));
   return ofInner.length === 0 ? { kind: 'unknown' } : withHost(ingressRoute(ofInner, inner, path, objects), inner);
 }
