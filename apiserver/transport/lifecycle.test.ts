@@ -139,3 +139,22 @@ void t.test('a stopping server ends watches and ignores later writes to them, bu
     await closed;
   }
 });
+
+void t.test('a HEAD request for a watch gets its headers, and frees the connection', async (t) => {
+  const { server, admin, ca, stop } = await startTestServer();
+  t.teardown(stop);
+  for (const connect of [http1Client, http2Client]) {
+    const client = connect(server.port, { ca: ca.cert, ...(await ca.issue('O=system:masters,CN=admin')) });
+    for (const path of ['/api/v1/configmaps?watch=1', '/api/v1/watch/configmaps', '/version']) {
+      const { request, answer } = client.begin('HEAD', path, { 'content-length': '0' });
+      request.end();
+      const { code, body } = await answer;
+      t.strictSame([code, await text(body)], [200, ''], `${connect.name} ${path}`);
+    }
+    client.close();
+  }
+  await eventually('no watch is left', async () => {
+    const metrics = (await admin.request('GET', '/metrics')).text;
+    return !/^apiserver_longrunning_requests\{.*"configmaps".*\} [1-9]/m.test(metrics);
+  });
+});
