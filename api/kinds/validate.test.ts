@@ -199,3 +199,16 @@ void t.test('a ResourceClaimTemplate reports its annotations before its labels, 
   t.strictSame(fields, ['spec.metadata.annotations', 'spec.metadata.labels']);
   t.end();
 });
+
+void t.test('every stored kind refuses a name that no URL can reach, and invalid labels', (t) => {
+  const accepted = allKinds
+    .filter(({ info }) => info.verbs.includes('delete'))
+    .flatMap(({ info }) => {
+      const metadata = { name: 'a/b', labels: { 'a b': 'c' }, ...(info.namespaced && { namespace: 'default' }) };
+      const errors = errorsOfNew(info, completeObject(info, { metadata })).join();
+      const unchecked = ['metadata.name', 'metadata.labels'].filter((path) => !errors.includes(path));
+      return unchecked.map((path) => `${info.kind} ${info.version}: ${path}`);
+    });
+  t.strictSame(accepted, []);
+  t.end();
+});

@@ -1,3 +1,4 @@
+import { nameIsPathSegment } from '../../meta/names.ts';
 import { base64ToBytes } from '../../meta/base64.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
@@ -91,7 +92,7 @@ export function validateRequest(
   old: CertificateSigningRequest | undefined,
 ): FieldError[] {
   const { signerName, expirationSeconds } = request.spec ?? {};
-  const errors = [...validateObjectMeta(request.metadata, false, () => []), ...validateUsages(request, old)];
+  const errors = [...validateObjectMeta(request.metadata, false, nameIsPathSegment), ...validateUsages(request, old)];
   if (signerName === legacySigner && old?.spec?.signerName !== legacySigner) {
     const why = 'the legacy signerName is not allowed via this API version';
     errors.push(invalid('spec.signerName', signerName, why));

@@ -1,3 +1,5 @@
+import { nameIsPathSegment } from '../../meta/names.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { fieldAt, fieldPaths, metadataLabels, type FieldLabels } from '../../meta/fields.ts';
 import type { Event } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
@@ -22,7 +24,11 @@ export const event = kind<Event>({
   createOnUpdate: true,
   ttlSeconds: eventTtlSeconds,
   ignoresPropagation: true,
-  validate: validateCoreEvent,
+  validate(event) {
+    const errors = validateCoreEvent(event);
+    // kube-apiserver checks the metadata only if the rest is valid, and accepts any name that is a path segment
+    return errors.length > 0 ? errors : validateObjectMeta(event.metadata, true, nameIsPathSegment);
+  },
   validateUpdate: validateCoreEvent,
   columns: { cells: eventCells, texts: eventTexts },
   fieldLabels: {
