@@ -92,8 +92,16 @@ function keysOf(value: unknown, depth: number): number {
 
 const noDuplicates: ScannedJson['duplicates'] = new Map();
 
+/** matches a surrogate pair, the mark of a large integer, a lone surrogate (captured), or an escaped backslash */
+const surrogates = /\\ud[89ab]\w\w\\ud[c-f]\w\w|"\\udc00-?[1-9]\d{15,18}"|(\\ud[89a-f][\da-f]{2})|\\\\/gi;
+
+/** As in Go, half a surrogate pair becomes U+FFFD. Otherwise a name could hold a character that no URL can. */
+const withoutLoneSurrogates = (json: string): string =>
+  json.includes('\\u') ? json.replaceAll(surrogates, (found, lone) => (lone ? '\\ufffd' : found)) : json;
+
 /** Throws JsonSyntaxError. */
-export function scanJson(text: string): ScannedJson {
+export function scanJson(json: string): ScannedJson {
+  const text = withoutLoneSurrogates(json);
   let value: unknown;
   try {
     value = JSON.parse(text);

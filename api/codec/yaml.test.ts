@@ -1,5 +1,6 @@
 import t from 'tap';
 import { parse } from 'yaml';
+import { deepEqual } from '../meta/deep-equal.ts';
 import { seededRandom } from '../../base/random.ts';
 import { parseYaml, readYamlFile, writeYaml } from './yaml.ts';
 
@@ -116,5 +117,18 @@ void t.test('writeYaml keeps random strings for go-yaml, YAML 1.1 and YAML 1.2',
 
 void t.test('a block scalar that begins with a quote keeps its backslashes', (t) => {
   t.equal(readYamlFile(`|\n"x\\'y"\n`), `"x\\'y"\n`);
+  t.end();
+});
+
+void t.test('half a surrogate pair becomes U+FFFD in JSON and YAML, and all other escapes stay', (t) => {
+  const pieces = String.raw`\ud83d \uDE00 \udbff \udc00 \\ \" \u00e9 ud83d a 1`.split(' ');
+  const random = seededRandom(1);
+  const wrong = Array.from({ length: 500 }, () => {
+    const quoted = `"${Array.from({ length: 5 }, () => pieces[random.below(pieces.length)]).join('')}"`;
+    const text = Buffer.from(JSON.parse(quoted)).toString();
+    const results = [`{${quoted}: ${quoted}}`, `${quoted}: ${quoted}`].map((source) => parseYaml(source).value);
+    return results.every((value) => deepEqual(value, { [text]: text })) ? [] : [quoted];
+  });
+  t.strictSame(wrong.flat(), []);
   t.end();
 });

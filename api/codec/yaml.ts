@@ -105,7 +105,9 @@ const exactIfLarge = (value: unknown): unknown => largeIntegerOf(value) ?? value
 
 const tagTypes: Readonly<Record<string, string>> = { int: 'number', float: 'number', bool: 'boolean', null: 'object' };
 
-function scalarValue({ source, type, tag }: Scalar.Parsed): unknown {
+function scalarValue({ source: written, type, tag }: Scalar.Parsed): unknown {
+  // an escape can give half a surrogate pair, which the round trip turns into U+FFFD
+  const source = type === 'QUOTE_DOUBLE' ? Buffer.from(written).toString() : written;
   if (tag === undefined) return type === 'PLAIN' ? plainScalar(source) : source;
   const name = tag.replace('tag:yaml.org,2002:', '');
   if (name === 'binary') return Buffer.from(source, 'base64').toString();
