@@ -9,6 +9,7 @@
  * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses. They
  * also lack cel-go's type checking, cost accounting and error messages.
  */
+import { forgetListedKeys } from './json-values.ts';
 import { check, type Checked } from './checking/checker.ts';
 import type { Environment } from './environment.ts';
 import { CostExceeded, EvaluationError } from './errors.ts';
@@ -82,6 +83,7 @@ export const evaluate = (
   variables: Readonly<Record<string, CelValue>> | Variables,
   costMax: number = perCallCostMax,
 ): Outcome => {
+  forgetListedKeys();
   const frame = new Frame(typeof variables === 'function' ? variables : lookupIn(variables), costMax);
   try {
     return { value: program.step(frame), cost: frame.cost };

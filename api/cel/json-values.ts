@@ -31,6 +31,21 @@ class JsonList extends CelList {
   }
 }
 
+/** Listing an object's keys takes linear time, but CEL charges one unit for it. So we list a large object only once. */
+let listedKeys: WeakMap<Json, string[]> | undefined;
+const listedKeysMin = 32;
+
+/** Call it before each evaluation, because objects may have changed since the last one. */
+export function forgetListedKeys(): void {
+  listedKeys = undefined;
+}
+
+function keysOf(object: Json): readonly string[] {
+  const keys = listedKeys?.get(object) ?? Object.keys(object);
+  if (keys.length >= listedKeysMin) (listedKeys ??= new WeakMap()).set(object, keys);
+  return keys;
+}
+
 export class JsonMap extends CelMap {
   readonly #object: Json;
   constructor(object: Json) {
@@ -38,7 +53,7 @@ export class JsonMap extends CelMap {
     this.#object = object;
   }
   get size(): number {
-    return Object.keys(this.#object).length;
+    return keysOf(this.#object).length;
   }
   find(key: CelValue): CelValue | undefined {
     if (typeof key !== 'string' || !Object.hasOwn(this.#object, key)) return undefined;
@@ -50,7 +65,7 @@ export class JsonMap extends CelMap {
     return fromJson(value);
   }
   keys(): Iterable<CelValue> {
-    return Object.keys(this.#object);
+    return keysOf(this.#object);
   }
 }
 

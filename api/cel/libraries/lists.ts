@@ -59,7 +59,7 @@ const slice = (values: CelList, start: bigint, end: bigint): CelList => {
     throw new EvaluationError(`cannot slice(${start}, ${end}), start index must be less than or equal to end index`);
   }
   if (size < end) throw new EvaluationError(`cannot slice(${start}, ${end}), list is length ${size}`);
-  return new ArrayList(Array.from(values.values()).slice(Number(start), Number(end)));
+  return new ArrayList(Array.from({ length: Number(end - start) }, (_, i) => values.get(Number(start) + i)));
 };
 
 const flatten = (values: CelList, depth: bigint, flat: CelValue[] = []): CelValue[] => {

@@ -9,6 +9,9 @@ const contains = (list: CelList, sublist: CelList): boolean => {
   return true;
 };
 
+const intersects = (a: CelList, b: CelList): boolean =>
+  b.size > 0 && Array.from(a.values()).some((value) => listHas(b, value));
+
 const product =
   (times: number): CallCost =>
   ([a, b]) =>
@@ -23,11 +26,7 @@ export const sets: Library = {
       (a, b) => contains(a as CelList, b as CelList) && contains(b as CelList, a as CelList),
       product(2),
     ],
-    [
-      '`sets.intersects`(list<A>, list<A>): bool',
-      (a, b) => Array.from((a as CelList).values()).some((value) => listHas(b as CelList, value)),
-      product(1),
-    ],
+    ['`sets.intersects`(list<A>, list<A>): bool', (a, b) => intersects(a as CelList, b as CelList), product(1)],
   ],
 };
 
