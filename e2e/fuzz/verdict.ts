@@ -3,8 +3,8 @@ import type { RawAnswer } from './raw-client.ts';
 
 /** The message prefix of unexpected errors. A 500 without it is intentional: kube-apiserver responds the same way. */
 const internalErrorPrefix = 'Internal error occurred: ';
-/** kube-apiserver reports this one with the prefix too */
-const takenPort = 'failed to allocate requested HealthCheck NodePort';
+/** kube-apiserver reports these with the prefix too */
+const expectedInternalErrors = /failed calling webhook|failed to allocate requested HealthCheck NodePort/;
 
 const reasonOfCode: Readonly<Record<number, readonly string[]>> = {
   400: ['BadRequest'],
@@ -27,7 +27,7 @@ export function problemOf({ method }: FuzzRequest, { status, headers, body }: Ra
   if (method === 'HEAD') return undefined;
   const type = headers['content-type'] ?? '';
   const text = body.toString();
-  if (text.includes(internalErrorPrefix) && !text.includes(takenPort)) return text;
+  if (text.includes(internalErrorPrefix) && !expectedInternalErrors.test(text)) return text;
   if (type.startsWith('text/plain')) return status === 404 && text === '404 page not found\n' ? undefined : text;
   if (!type.startsWith('application/json')) return undefined;
   const { kind, code, reason = '', message = '' } = JSON.parse(text) as Record<string, string | number | undefined>;
