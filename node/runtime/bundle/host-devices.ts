@@ -43,9 +43,9 @@ async function below(hostPath: string, path: string): Promise<OciDevice[]> {
     const source = join(hostPath, name);
     const target = join(path, name);
     const entry = await lstat(source).catch(ignoreInaccessible);
-    if (entry === undefined) continue;
+    if (entry === undefined || entry.isSymbolicLink()) continue;
     if (entry.isDirectory()) found.push(...(await below(source, target)));
-    const device = entry.isDirectory() || entry.isSymbolicLink() ? undefined : await deviceAt(source, target);
+    const device = await deviceAt(source, target).catch(ignoreInaccessible);
     if (device !== undefined) found.push(device);
   }
   return found;
