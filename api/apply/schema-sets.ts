@@ -15,7 +15,7 @@ function schemaBelow(schema: TypedSchema | undefined, element: string): TypedSch
   return element.startsWith('k:') ? schema.list?.element() : undefined;
 }
 
-/** Returns the set plus each ancestor of its members that is a field declared in the schema (not a map key). */
+/** Adds the ancestors of the set's paths, as `.spec` for `.spec.replicas`. Adds no map keys or list items. */
 export function withNamedFields(set: FieldSet, schema: TypedSchema | undefined): FieldSet {
   const result: GrowingFieldSet = {};
   for (const element of Object.keys(set)) {

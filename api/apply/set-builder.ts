@@ -33,7 +33,7 @@ export class SetBuilder {
       }
     }
     const node = this.#nodes[depth] as GrowingFieldSet;
-    this.leave(depth); // forget this node, so that the loop above revisits it and adds its "." if it gets a child
+    this.leave(depth); // if a later `add` gives this node a child, the loop above must see the node again to mark it
     if (!isEmptySet(node) && !Object.hasOwn(node, self)) node[self] = {};
   }
 

@@ -116,7 +116,7 @@ export class FlowController {
       }
       level.reconfigure(configuration, limits[i] ?? { nominal: 0, min: 0, max: 0 });
     }
-    // a deleted level gets no new requests, but keeps its seats to serve the requests in its queues
+    // Forget deleted levels. Queued requests still refer to their level, which keeps serving them.
     for (const name of this.#levels.keys()) if (!names.has(name)) this.#levels.delete(name);
     const all = withMandatory(schemas.all(), bootstrapOf<FlowSchema>('FlowSchema'));
     this.#schemas = sortedByPrecedence(all).filter(({ spec }) =>

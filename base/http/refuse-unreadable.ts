@@ -29,7 +29,7 @@ export function refuseUnreadable({ code = '' }: NodeJS.ErrnoException, socket: C
     socket.destroy();
     return;
   }
-  // detach the parser, whether it listens to the stream or reads the socket directly
+  // Keep further input from the HTTP parser: remove its listener, and stop Node.js from feeding it directly.
   parseFromStream(socket.removeAllListeners('data'));
   socket.resume();
   const status = statusByError[code] ?? 400;

@@ -24,7 +24,7 @@ export interface FaultKind {
   readonly hits: 'one' | 'all' | 'minority' | 'node' | 'pods';
   /** the range from which the fault's duration is drawn, unless the scenario sets one */
   readonly durationMs: TimeRange;
-  /** what the fault requires of the cluster; absent if it loses no data and works in any cluster */
+  /** what the fault requires of the cluster; absent if it can run in any cluster, including a user's own */
   readonly needs?: readonly Need[];
   /** the minimum number of replicas; default 1. With fewer, this fault is impossible or equals another kind of fault */
   readonly replicasMin?: number;

@@ -85,7 +85,7 @@ const clients: DaemonSet = {
 };
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
-/** A Deployment of real containers and its Service, which must answer again once a failed node's pods are replaced. */
+/** Runs a web server in real containers, behind a Service. After a node fails, the Service must answer again. */
 export class WebLoad {
   readonly #client: KubeClient;
   readonly #rest: RestClient;
@@ -157,7 +157,7 @@ export class WebLoad {
       const { items } = await this.#client.resource(pods).list({ namespace, labelSelector: 'app=chaos-client' });
       const waits = items.map(async ({ metadata: its }) => {
         const path = `/api/v1/namespaces/${namespace}/pods/${its?.name}:8080/proxy/`;
-        return Number((await this.#rest.request('GET', path, { timeoutMs: answerMs })).text);
+        return Number.parseFloat((await this.#rest.request('GET', path, { timeoutMs: answerMs })).text);
       });
       return items.length > 0 && (await Promise.all(waits)).every((waitMs) => waitMs < waitMsMax);
     };

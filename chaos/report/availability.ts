@@ -16,7 +16,7 @@ export interface Availability {
   readonly calls: number;
   readonly answered: number;
   readonly writes: number;
-  /** false if the clients tried no write in the measured time and met no outage, so that `available` proves nothing */
+  /** true if the clients tried a write or met an outage in the measured time. Otherwise `available` means nothing */
   readonly isMeasured: boolean;
 }
 
@@ -106,7 +106,10 @@ export interface FaultSummary {
 /** How long after its end a fault can still cause an outage, for example because a replica rejoins the cluster. */
 const aftermathMs = 2000;
 
-/** Blames a write gap on a fault: of those active during or just before it, the one that began nearest its start. */
+/**
+ * Returns the fault that most likely caused a gap in the writes. The fault must have been active during the gap or just
+ * before it. The fault whose start is closest to the gap's start wins.
+ */
 export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
   const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
   const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);

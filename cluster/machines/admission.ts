@@ -1,4 +1,4 @@
-/** Handles a join on the inviting machine. `offer` is a dry run of `admit`, for the new machine's own checks. */
+/** Handles a join on the inviting machine. The new machine first calls `offer` for the settings, then `admit`. */
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
@@ -93,8 +93,8 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 }
 
 /**
- * Returns the cluster's settings and machine table to a joining machine. If that machine sends its port, this also runs
- * the checks of `admit`: the store must have a quorum, and the running replicas must be able to dial a joining replica.
+ * Returns the cluster's settings and machine table to a joining machine. If the request includes that machine's
+ * addresses, this also checks that the store has a quorum, and that the running replicas can dial a joining replica.
  */
 export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();

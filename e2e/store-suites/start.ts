@@ -77,7 +77,7 @@ function outcomeOf(suite: Suite, test: string, output: string): 'passed' | 'skip
   return suite.known.includes(test) ? 'known to fail' : 'failed';
 }
 
-/** Runs the tests whose log is missing or shows an unexpected failure. Returns false if one fails unexpectedly. */
+/** Runs a suite, except the tests that passed in an earlier run's `--logs`. False if a test fails unexpectedly. */
 function runSuite(name: string, suite: Suite): boolean {
   const [focus = '', ...subtests] = values.focus.split('/');
   const counts: Record<string, number> = {};

@@ -126,8 +126,8 @@ export const numbers = (count: number): number[] => Array.from({ length: count }
 export const replicasMax = 7;
 
 /**
- * Returns the number of replicas, including those that are still store members during a scale-down. `before` is the
- * previous number of replicas.
+ * Returns how many replicas the layout needs. During a scale-down this is still the old number, `before`, because the
+ * leaving replicas are still members of the store.
  */
 export const placesOf = (config: ClusterConfig, before = 0): number =>
   hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
@@ -179,7 +179,7 @@ export const nodesElsewhere = ({ config }: Layout): NodePlace[] =>
 export const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace =>
   replicas.find((each) => each.name === name)!;
 
-/** Returns all processes of a cluster in start order: the link, the replicas, the balancer and the nodes. */
+/** Returns the link, the replicas, the balancer (named `front`) and the nodes, in start order. Omits the router. */
 export const componentsOf = (layout: Layout): string[] => [
   ...(layout.config.machines === undefined ? [] : [linkName]),
   ...layout.replicas.map((r) => r.name),

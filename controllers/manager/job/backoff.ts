@@ -30,7 +30,7 @@ export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: 
   const lastSuccessMs = Math.max(...succeeded.map(finishedMs));
   const since = failed.map(finishedMs).filter((ms) => ms > lastSuccessMs);
   const start = succeeded.length > 0 ? noBackoff : before;
-  // Use the new failures' time even if `start` has a later one, because the clock may have been set back.
+  // New failures replace the earlier time, which lies in the future if the clock was set back.
   const lastFailureMs = since.length > 0 ? Math.max(...since) : start.lastFailureMs;
   return { failures: start.failures + since.length, lastFailureMs };
 }

@@ -21,7 +21,7 @@ export function identityLabelsToRestore({ metadata }: Pod, ordinal: number): Rec
   return metadata?.labels?.[key] === labels[key] ? undefined : labels;
 }
 
-/** Builds the pod of an ordinal, with a fixed name, a host name under the set's service, and its claims as volumes. */
+/** Builds the pod `<set>-<ordinal>`. Its subdomain is the set's `serviceName`. Each claim template adds a volume. */
 export function memberPod(set: StatefulSet, ordinal: number, revision: string, template: PodTemplateSpec): Pod {
   const { metadata, spec } = podFromTemplate(statefulSets, set, template);
   const name = `${set.metadata?.name ?? ''}-${ordinal}`;

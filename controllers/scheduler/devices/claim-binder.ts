@@ -69,7 +69,7 @@ export class ClaimBinder implements ReservePlugin {
           await this.#allocate(pod, claim, allocation, extended, written);
         }
         for (const claim of wanted.allocated) written.push(await this.#write(claim, pod, undefined));
-        if (written.some((claim) => bindingState(claim, this.#clock.nowMs()) === 'waiting')) {
+        if (written.some((claim) => bindingState(claim, this.#clock.nowMs(), this.#boundMsOf(pod)) === 'waiting')) {
           const message = `waiting for binding conditions for device on node ${keyOf(node)}`;
           this.#recorderOf(pod).event(pods, pod, 'Normal', 'BindingConditionsPending', message);
         }
@@ -120,7 +120,7 @@ export class ClaimBinder implements ReservePlugin {
       return written;
     } catch (error) {
       if (allocation) {
-        // The server may have stored the allocation, so keep it assumed until we have read the claim.
+        // The write may have succeeded, with an unknown version. Keep the devices reserved until we read the claim.
         this.#devices.wrote(claim, allocation, Infinity);
         await this.#recheck(claim);
       }
@@ -129,8 +129,8 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /**
-   * Reads the claims whose written allocations the cache does not show. No event reports a write that has failed, or a
-   * claim that is created and deleted while the watch is down. Resolves with true if a device may be free again.
+   * Asks the API server about each allocation that we tried to write and have not seen in the cache. The cache may
+   * never show it, for example if the write failed. Resolves with true if a device may be free again.
    */
   async recheckAssumed(): Promise<boolean> {
     const claims = this.#devices.unconfirmed();

@@ -22,7 +22,7 @@ export async function callAnyUrl<Answer>(
       if (i === urls.length - 1) throw error;
     }
   }
-  throw new Error('it has no peer URL');
+  throw new Error('the member has no peer URL');
 }
 
 export interface LeaseTimeRequest {
