@@ -44,7 +44,8 @@ export const podSizeCause = (spec: PodSpec | undefined): Cause | undefined =>
 /** Returns a cause if the kubelet reports that it cannot resize a running pod. */
 export function resizeCause({ status }: Pod): Cause | undefined {
   const stuck = status?.conditions?.find(({ type, reason }) => type.startsWith('PodResize') && reason);
-  const advice = 'Correct the new requests and limits, or make room on the node. The pod keeps its old size meanwhile.';
+  const orElse = stuck?.reason === 'Deferred' ? ', or make room on the node' : '';
+  const advice = `Correct the new requests and limits${orElse}. The pod keeps its old size meanwhile.`;
   return (
     stuck && warning('cannot be resized', stuck.message ?? '', advice, { since: stuck.lastTransitionTime ?? undefined })
   );
