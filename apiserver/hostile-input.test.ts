@@ -136,6 +136,23 @@ const cases: readonly Case[] = [
     podWith({ containers: [{ name: 'c', image: 'i', ports }] }),
     { kind: 'Pod' },
   ],
+  [
+    'a pod with 2,000 errors',
+    'POST',
+    dryRun,
+    podWith({ containers: [{ name: 'c', image: 'i', ports: Array.from({ length: 2000 }, () => ({})) }] }),
+    { code: 422, details: { causes: { length: 1001 } }, message: /the list is truncated]$/ },
+  ],
+  [
+    'a patch that adds a million errors',
+    'PATCH',
+    '/api/v1/namespaces/default',
+    {
+      body: { metadata: { finalizers: Array.from({ length: 700_000 }, () => '-') } },
+      contentType: 'application/merge-patch+json',
+    },
+    { code: 422, message: /too many errors/ },
+  ],
 ];
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow

@@ -7,6 +7,14 @@ import { goQuote } from './go-text.ts';
 
 /** the maximum number of unreadable objects that a StorageReadError lists, as in Kubernetes */
 const unreadableCausesMax = 100;
+/** A body of 3 MiB can have a million errors, and listing them all would take over a gigabyte of memory. */
+const invalidCausesMax = 1000;
+
+export const tooManyErrors: FieldError = {
+  type: 'FieldValueTooMany',
+  field: '<nil>',
+  detail: 'too many errors, the list is truncated',
+};
 
 export interface GroupResource {
   readonly group: string;
@@ -115,7 +123,8 @@ export const newConflict = (
 export const newApplyConflict = (causes: StatusCause[], message: string): StatusError =>
   new StatusError(409, 'Conflict', message, { causes });
 
-export function newInvalid(of: GroupKind, name: string, errors: readonly FieldError[]): StatusError {
+export function newInvalid(of: GroupKind, name: string, all: readonly FieldError[]): StatusError {
+  const errors = all.length > invalidCausesMax ? [...all.slice(0, invalidCausesMax), tooManyErrors] : all;
   const causes = errors.map((e) => ({ reason: e.type, message: errorBody(e), field: e.field }));
   const why = errors.length > 0 ? `: ${aggregateText(errors)}` : '';
   return new StatusError(
@@ -197,7 +206,7 @@ export function newStorageReadError(
     .slice(0, unreadableCausesMax)
     .map(({ key, why }) => ({ reason: 'UnexpectedServerResponse', message: why, field: key }));
   if (values.length > unreadableCausesMax) {
-    causes.push({ reason: 'FieldValueTooMany', message: 'too many errors, the list is truncated', field: '' });
+    causes.push({ reason: tooManyErrors.type, message: tooManyErrors.detail, field: '' });
   }
   return new StatusError(
     500,

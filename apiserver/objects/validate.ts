@@ -1,5 +1,5 @@
 import type { FieldError } from '../../api/meta/field-error.ts';
-import { newInvalid } from '../../api/meta/status.ts';
+import { newInvalid, tooManyErrors } from '../../api/meta/status.ts';
 import { validateCreate, validateSubresourceUpdate, validateUpdate } from '../../api/kinds/validate.ts';
 import { validateFeatures } from '../../api/kinds/feature-rules.ts';
 import type { Features } from '../../api/schema/features.ts';
@@ -7,7 +7,20 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
 
-function refuse(entry: ResourceEntry, object: KubeObject, errors: readonly FieldError[]): void {
+type Validation = () => readonly FieldError[];
+
+function errorsOf(validation: Validation): readonly FieldError[] {
+  try {
+    return validation();
+  } catch (error) {
+    // Validators collect errors with `push(...errors)`, which overflows the stack if there are hundreds of thousands.
+    if (error instanceof RangeError && error.message.includes('call stack')) return [tooManyErrors];
+    throw error;
+  }
+}
+
+function refuseIfInvalid(entry: ResourceEntry, object: KubeObject, validation: Validation): void {
+  const errors = errorsOf(validation);
   if (errors.length === 0) return;
   // Errors use the group and kind of the storage version, e.g. the core group for an Event of events.k8s.io.
   // For a custom object, errors use the `kind` that the client sent, even if it is the wrong kind.
@@ -22,12 +35,10 @@ export function validateNew(
   found: readonly FieldError[] = [],
 ): void {
   const { custom, info } = entry;
-  if (custom !== undefined) {
-    refuse(entry, object, [...found, ...custom.kind.validateNew(object)]);
-    return;
-  }
-  const disabled = validateFeatures(entry, object, undefined, features);
-  refuse(entry, object, [...found, ...validateCreate(info, object), ...disabled]);
+  refuseIfInvalid(entry, object, () => {
+    if (custom !== undefined) return [...found, ...custom.kind.validateNew(object)];
+    return [...found, ...validateCreate(info, object), ...validateFeatures(entry, object, undefined, features)];
+  });
 }
 
 export function validateChange(
@@ -38,13 +49,13 @@ export function validateChange(
   features: Features,
   found: readonly FieldError[] = [],
 ): void {
-  if (entry.custom !== undefined) {
-    refuse(entry, object, entry.custom.kind.validateChange(object, old, subresource));
-    return;
-  }
-  const errors =
-    subresource === ''
-      ? validateUpdate(entry.info, object, old)
-      : validateSubresourceUpdate(entry.info, subresource, object, old);
-  refuse(entry, object, [...found, ...errors, ...validateFeatures(entry, object, old, features)]);
+  const { custom, info } = entry;
+  refuseIfInvalid(entry, object, () => {
+    if (custom !== undefined) return custom.kind.validateChange(object, old, subresource);
+    const errors =
+      subresource === ''
+        ? validateUpdate(info, object, old)
+        : validateSubresourceUpdate(info, subresource, object, old);
+    return [...found, ...errors, ...validateFeatures(entry, object, old, features)];
+  });
 }
