@@ -51,7 +51,7 @@ void t.test(
     });
 
     await stopFirst();
-    writeFileSync(provider, shown.replace(", 'node-2': 'rack-b'", ''));
+    writeFileSync(provider, shown.replaceAll('node-2', 'node-9'));
     startManager();
     await cluster.run('kill', 'node-2');
     await eventually(
