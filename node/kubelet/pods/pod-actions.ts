@@ -28,7 +28,7 @@ import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
 import { forgetContainer, type PodRecord } from '../plan/pod-record.ts';
-import { allocatedPod, noteResources, resizeFailed } from '../plan/resize.ts';
+import { noteResources, podToStart, resizeFailed } from '../plan/resize.ts';
 import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
 import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
@@ -282,7 +282,7 @@ export class PodActions {
 
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
     const { clock, hostIps, restartDelayMsMax } = this.#options;
-    const pod = record.pod && allocatedPod(record.pod, record.allocated);
+    const pod = podToStart(record);
     const { signal } = record.termination;
     if (pod === undefined || signal.aborted) return;
     const { attempt, sandboxId, round, exitedMs } = action;
