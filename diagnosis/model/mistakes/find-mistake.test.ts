@@ -360,6 +360,12 @@ void t.test('diagnose does not blame a mount for an error about a similar path',
       (path) => ({ ...config({ mountPath: '/c' }), log: `open ${path}: permission denied` }),
     ],
     [
+      /have the mode/,
+      '/c/x',
+      ['on/c/x'],
+      (path) => ({ ...config({ mountPath: '/c' }), log: JSON.stringify(`failed:\n${path}: permission denied`) }),
+    ],
+    [
       /always mounted read-only/,
       '/c/x',
       ['/etc/c/x'],

@@ -126,6 +126,6 @@ export const logContains = ({ lines }: Suspect, text: string | RegExp): boolean 
 
 /** True if the text mentions this path or one below it. `/data2` and `/var/data` do not count for `/data`. */
 export function mentionsPath(text: string, path: string): boolean {
-  const parts = text.split(path);
+  const parts = text.replaceAll(/\\[nt]/g, ' ').split(path); // a JSON log escapes line breaks and tabs
   return parts.slice(1).some((after, i) => !/[\w-]$/.test(parts[i] ?? '') && !/^\.?[\w-]/.test(after));
 }
