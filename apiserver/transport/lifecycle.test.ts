@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
@@ -157,4 +158,30 @@ void t.test('a HEAD request for a watch gets its headers, and frees the connecti
     const metrics = (await admin.request('GET', '/metrics')).text;
     return !/^apiserver_longrunning_requests\{.*"configmaps".*\} [1-9]/m.test(metrics);
   });
+});
+
+void t.test('a handler that gives up after a HEAD response has ended leaves the connection open', async (t) => {
+  const ca = await TestCa.make();
+  const cuts: (() => void)[] = [];
+  const server = new HttpServer({
+    host: '127.0.0.1',
+    port: 0,
+    tls: await ca.issue('CN=localhost'),
+    authorities: [ca.cert],
+    log: silentLog,
+    handle: async ({ reply }) => {
+      // the second request arrives before the first handler gives up
+      for (const cut of cuts.splice(0)) cut();
+      reply.stream(200, 'text/plain').end();
+      cuts.push(() => reply.cut());
+    },
+    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
+  });
+  await server.listen();
+  t.teardown(() => server.close(0));
+  const socket = connectTls({ host: '127.0.0.1', port: server.port, ca: ca.cert });
+  socket.write('HEAD / HTTP/1.1\r\nhost: x\r\n\r\n');
+  await once(socket, 'readable');
+  socket.write('GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n');
+  t.strictSame((await text(socket)).match(/^HTTP.*OK/gm), ['HTTP/1.1 200 OK', 'HTTP/1.1 200 OK']);
 });

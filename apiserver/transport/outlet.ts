@@ -132,6 +132,8 @@ export class ResponseOutlet implements Outlet {
   }
 
   cut(): void {
+    // a response to HEAD ends with its headers, so the connection may already carry the next request
+    if (this.#raw.req.method === 'HEAD' && this.#raw.writableFinished) return;
     this.#socket.destroy();
   }
 
