@@ -24,13 +24,16 @@ export type DecodeEmbedded = (bytes: Uint8Array) => unknown;
 // keep a leading byte order mark, because it is part of the value, for example of a file in a ConfigMap
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
+/** protobufjs reports malformed input as plain errors with these messages. */
+const readerErrors = /^(invalid (wire type|\w+ encoding|end group tag)|illegal tag|max depth exceeded)/;
+
 /** Throws ProtobufError if the bytes are invalid. */
 export function decodeMessage(schema: StructSchema, bytes: Uint8Array, embedded: DecodeEmbedded): Json {
   try {
     return readStruct(protobuf.Reader.create(bytes), schema, bytes.length, embedded, 0);
   } catch (error) {
     if (error instanceof RangeError) throw new ProtobufError('unexpected EOF', { cause: error });
-    if (error instanceof Error && error.message.startsWith('invalid wire type')) {
+    if (error instanceof Error && readerErrors.test(error.message)) {
       throw new ProtobufError(`proto: ${error.message}`, { cause: error });
     }
     throw error;

@@ -1,5 +1,7 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { applyDefaults } from '../kinds/apply-defaults.ts';
+import { StatusError } from '../meta/status.ts';
 import { fromHex, readTestdata, toHex } from '../testdata/read-testdata.ts';
 import { parseGroupVersion, type GroupVersionKind } from '../schema/schema.ts';
 import { decodeBody } from './body.ts';
@@ -157,4 +159,22 @@ void t.test('the Unix epoch is decoded as a time, not as an unset field', (t) =>
   const metadata = { creationTimestamp: '1970-01-01T00:00:00Z' };
   t.strictSame(decodeObject(encodeObject({ metadata }, configMap))['metadata'], metadata);
   t.end();
+});
+
+void t.test('a damaged protobuf body is decoded or refused with 400', async (t) => {
+  const random = seededRandom(1);
+  const unexpected = new Set<string>();
+  for (let round = 0; round < 20_000; round++) {
+    const { json, hex } = vectors[random.below(vectors.length)]!;
+    const bytes = Buffer.from(hex, 'hex');
+    const at = random.below(bytes.length);
+    // a run of equal bytes makes overlong varints and nested groups
+    bytes.fill(random.below(256), at, Math.min(bytes.length, at + 1 + random.below(2) * random.below(200)));
+    try {
+      decodeBody(bytes, 'application/vnd.kubernetes.protobuf', kindOf(json));
+    } catch (error) {
+      if (!(error instanceof StatusError && error.code === 400)) unexpected.add(String(error));
+    }
+  }
+  t.strictSame([...unexpected], []);
 });
