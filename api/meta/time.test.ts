@@ -1,6 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { isDate, timeMsOf } from './time.ts';
+import { formatMicroTime, formatTime, parseTime, isDate, timeMsOf } from './time.ts';
 
 void t.test('timeMsOf agrees with Date on every day that exists, and refuses the others', async (t) => {
   const random = seededRandom(1);
@@ -23,4 +23,12 @@ void t.test('timeMsOf refuses formats that only Date.parse knows', async (t) => 
   for (const text of ['2099-01-01', '2099-01-01T00:00:00', '2099-01-01 00:00:00Z', 'Jan 1 2099', '99', '']) {
     t.ok(Number.isNaN(timeMsOf(text)), text);
   }
+});
+
+void t.test('a time that RFC 3339 cannot express is written as the nearest one that it can', async (t) => {
+  t.equal(formatTime(parseTime('9999-12-31T23:30:00-01:00')), '9999-12-31T23:59:59Z');
+  t.equal(formatTime(parseTime('0000-01-01T00:30:00+01:00')), '0000-01-01T00:00:00Z');
+  t.equal(formatTime({ seconds: Date.UTC(2027, 0), nanos: 0 }), '9999-12-31T23:59:59Z', 'milliseconds as seconds');
+  t.equal(formatMicroTime({ seconds: 0, nanos: 1_500_000_000 }), '1970-01-01T00:00:01.500000Z');
+  t.equal(formatMicroTime({ seconds: 0, nanos: -1000 }), '1969-12-31T23:59:59.999999Z');
 });

@@ -146,10 +146,17 @@ export function formatTime({ seconds }: Instant): string {
 }
 /** `2026-01-02T03:04:05.000006Z` */
 export function formatMicroTime({ seconds, nanos }: Instant): string {
-  return `${formatSeconds(seconds)}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}Z`;
+  const carry = Math.floor(nanos / 1e9); // protobuf allows any number of nanoseconds
+  const micros = Math.floor((nanos - carry * 1e9) / 1000);
+  return `${formatSeconds(seconds + carry)}.${String(micros).padStart(6, '0')}Z`;
 }
 
-function formatSeconds(seconds: number): string {
+const secondsMin = daysOf(0, 1, 1) * secondsPerDay;
+const secondsMax = daysOf(10_000, 1, 1) * secondsPerDay - 1;
+
+/** Clamps the time to the years 0 to 9999. No client could parse another year, so lists with the object would fail. */
+function formatSeconds(unclamped: number): string {
+  const seconds = Math.min(Math.max(unclamped, secondsMin), secondsMax);
   const days = Math.floor(seconds / secondsPerDay);
   const rest = seconds - days * secondsPerDay;
   const [year, month, day] = dateOf(days);
