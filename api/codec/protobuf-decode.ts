@@ -9,7 +9,7 @@ import { setOwn } from '../meta/clone.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime } from '../meta/time.ts';
 import { emptyMessage, jsonSchemaType, structOf, type StructSchema, type TypeNode } from '../schema/schema.ts';
-import { fieldValue, finishStruct, omitted, writableInteger } from './go-values.ts';
+import { fieldValue, finishStruct, omitted, writableInteger, zeroOf } from './go-values.ts';
 import { nestingMax, parseJson } from './json-scanner.ts';
 
 /** Thrown if the bytes are not a valid protobuf message. */
@@ -112,14 +112,14 @@ const wireTypeOf = (node: TypeNode): number =>
 function readMapEntry(reader: Reader, element: TypeNode, map: Json, embedded: DecodeEmbedded, depth: number): void {
   const end = reader.uint32() + reader.pos;
   let key = '';
-  let value: unknown = element.kind === 'string' || element.kind === 'bytes' ? '' : undefined;
+  let value: unknown;
   while (reader.pos < end) {
     const tag = reader.uint32();
     if (tag >>> 3 === 1) key = readString(reader);
     else if (tag >>> 3 === 2) value = readValue(reader, element, tag & 7, embedded, depth);
     else reader.skipType(tag & 7);
   }
-  setOwn(map, key, value === undefined && element.kind === 'quantity' ? '0' : value);
+  setOwn(map, key, value ?? (element.kind === 'bytes' ? '' : zeroOf(element)));
 }
 
 const readString = (reader: Reader): string => utf8.decode(reader.bytes());

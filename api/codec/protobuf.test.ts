@@ -161,7 +161,7 @@ void t.test('the Unix epoch is decoded as a time, not as an unset field', (t) =>
   t.end();
 });
 
-void t.test('a damaged protobuf body is decoded or refused with 400', async (t) => {
+void t.test('a damaged protobuf body gets 400, or gives an object that can be encoded again', async (t) => {
   const random = seededRandom(1);
   const unexpected = new Set<string>();
   for (let round = 0; round < 20_000; round++) {
@@ -171,10 +171,20 @@ void t.test('a damaged protobuf body is decoded or refused with 400', async (t) 
     // a run of equal bytes makes overlong varints and nested groups
     bytes.fill(random.below(256), at, Math.min(bytes.length, at + 1 + random.below(2) * random.below(200)));
     try {
-      decodeBody(bytes, 'application/vnd.kubernetes.protobuf', kindOf(json));
+      encodeObject(decodeBody(bytes, 'application/vnd.kubernetes.protobuf', kindOf(json)).object, kindOf(json));
     } catch (error) {
       if (!(error instanceof StatusError && error.code === 400)) unexpected.add(String(error));
     }
   }
   t.strictSame([...unexpected], []);
+});
+
+void t.test('a map entry without a value gets the zero value', async (t) => {
+  const gvk = { group: 'resource.k8s.io', version: 'v1', kind: 'ResourceSlice' };
+  const slice = { spec: { devices: [{ name: 'd', attributes: { key: {} } }] } };
+  const whole = Buffer.from(encodeObject(slice, gvk)).toString('latin1');
+  t.ok(whole.includes('key\x12\x00'));
+  // turn the value (field 2) into an unknown field
+  const bytes = Buffer.from(whole.replace('key\x12\x00', 'key\x1a\x00'), 'latin1');
+  t.strictSame(decodeObject(bytes), decodeObject(Buffer.from(whole, 'latin1')));
 });
