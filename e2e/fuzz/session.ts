@@ -173,6 +173,8 @@ export class FuzzSession {
         headers: { 'content-type': 'application/json' },
         body,
       });
+      // as in Kubernetes, a new LimitRange also applies to updates of older claims
+      if (back.body.includes('storage usage per PersistentVolumeClaim')) continue;
       if (back.status !== 200) return `${path} refuses a PUT of the unchanged stored object: ${back.body.toString()}`;
     }
     return undefined;
