@@ -98,7 +98,7 @@ void t.test(
     const shrunk = {
       ...pod({ containers: [container('db', { resources: limited('128Mi') }), container('side')] }),
       status: { containerStatuses: [{ name: 'db', resources: limited('1Gi') }] },
-    } as Pod;
+    } as unknown as Pod;
     const prepare = (prepared: Pod) =>
       Promise.reject(new Error(prepared.spec?.containers[0]?.resources?.limits?.['memory']));
     const dns = { servers: [], domain: 'cluster.local' };
