@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -89,7 +90,16 @@ async function containerd(t: Test, name: string, cri: string): Promise<string> {
     child.kill('SIGTERM');
     await ended;
   });
-  await eventually('containerd listens', () => existsSync(socket));
+  // the file exists a moment before containerd listens on it
+  await eventually('containerd listens', () => {
+    const probe = createConnection(socket);
+    return once(probe, 'connect')
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => probe.destroy());
+  });
   return socket;
 }
 
