@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createConnection, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -12,6 +11,7 @@ import { saveState } from '../../state/layout/state.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { chooseRuntime, runtimeForNode } from './choose-runtime.ts';
 import type { MissingFeature } from './machine-advice.ts';
+import { connectError } from './probe-runtime.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-runtime-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -91,15 +91,7 @@ async function containerd(t: Test, name: string, cri: string): Promise<string> {
     await ended;
   });
   // the file exists a moment before containerd listens on it
-  await eventually('containerd listens', () => {
-    const probe = createConnection(socket);
-    return once(probe, 'connect')
-      .then(
-        () => true,
-        () => false,
-      )
-      .finally(() => probe.destroy());
-  });
+  await eventually('containerd listens', async () => (await connectError(socket)) === undefined);
   return socket;
 }
 

@@ -28,7 +28,7 @@ const socketProblems: Readonly<Record<string, RuntimeProblem>> = {
 };
 
 /** Tries to connect. Resolves with the error's code, or undefined. */
-function connectError(path: string): Promise<string | undefined> {
+export function connectError(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = createConnection({ path });
     const end = (code?: string): void => {
