@@ -4,17 +4,36 @@ import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { fakeContext } from '../testing/fake-context.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { HttpServer } from './http-server.ts';
+import { HttpServer, type HttpServerOptions } from './http-server.ts';
 import { requestDeadline } from '../request/request-deadline.ts';
 import type { ReplyStream } from '../request/reply.ts';
 import { http1Client, http2Client } from './testing/raw-calls.ts';
+
+async function serve(
+  t: Test,
+  ca: TestCa,
+  own: Pick<HttpServerOptions, 'handle' | 'goawayChance'>,
+): Promise<HttpServer> {
+  const server = new HttpServer({
+    host: '127.0.0.1',
+    port: 0,
+    tls: await ca.issue('CN=localhost'),
+    authorities: [ca.cert],
+    log: silentLog,
+    ...own,
+    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
+  });
+  await server.listen();
+  t.teardown(() => server.close(0));
+  return server;
+}
 
 void t.test('requestDeadline fails slow requests with 504, except watches', async (t) => {
   const stage = requestDeadline(30);
@@ -43,18 +62,10 @@ void t.test('requestDeadline fails slow requests with 504, except watches', asyn
 void t.test('HttpServer’s compression and GOAWAY', async (t) => {
   const ca = await TestCa.make();
   const large = JSON.stringify({ data: 'x'.repeat(200_000) });
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=localhost'),
-    authorities: [ca.cert],
-    log: silentLog,
+  const server = await serve(t, ca, {
     goawayChance: 1,
     handle: async (ctx) => ctx.reply.send(200, 'application/json', ctx.info.path === '/large' ? large : '{}'),
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
   });
-  await server.listen();
-  t.teardown(() => server.close(0));
 
   const get = (path: string, encoding: string): Promise<{ encoding: string | undefined; body: Buffer; vary: string }> =>
     new Promise((resolve, reject) => {
@@ -163,22 +174,14 @@ void t.test('a HEAD request for a watch gets its headers, and frees the connecti
 void t.test('a handler that gives up after a HEAD response has ended leaves the connection open', async (t) => {
   const ca = await TestCa.make();
   const cuts: (() => void)[] = [];
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=localhost'),
-    authorities: [ca.cert],
-    log: silentLog,
+  const server = await serve(t, ca, {
     handle: async ({ reply }) => {
       // the second request arrives before the first handler gives up
       for (const cut of cuts.splice(0)) cut();
       reply.stream(200, 'text/plain').end();
       cuts.push(() => reply.cut());
     },
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
   });
-  await server.listen();
-  t.teardown(() => server.close(0));
   const socket = connectTls({ host: '127.0.0.1', port: server.port, ca: ca.cert });
   socket.write('HEAD / HTTP/1.1\r\nhost: x\r\n\r\n');
   await once(socket, 'readable');
