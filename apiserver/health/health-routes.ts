@@ -58,8 +58,8 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
 }
 
 /**
- * Counts the results of checks.
- * Logs a failure only when its reason changes, because probes come several times a second.
+ * Counts the results of checks. Logs a failure only if its reason is new, because probes come several times a second,
+ * and during a start dozens of checks fail for the same reason.
  */
 class Results {
   readonly #startSeconds = systemClock.nowMs() / 1000 - process.uptime();
@@ -93,9 +93,10 @@ class Results {
     this.#total.add({ name: check, status: failure === undefined ? 'success' : 'error', type });
     const key = `${root}/${check}`;
     if (failure === undefined) this.#reasons.delete(key);
-    else if (this.#reasons.get(key) !== failure.message) {
+    else {
+      const isNew = ![...this.#reasons.values()].includes(failure.message);
+      if (isNew) this.#log.warn({ check, error: failure.message }, `${root} check failed`);
       this.#reasons.set(key, failure.message);
-      this.#log.warn({ check, error: failure.message }, `${root} check failed`);
     }
   }
 }

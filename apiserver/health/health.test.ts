@@ -101,6 +101,22 @@ void t.test('a check that hangs fails', async (t) => {
   t.equal((await ask(routes, '/livez')).code, 500);
 });
 
+void t.test('a reason is logged once, however many checks and probes fail for it', async (t) => {
+  const logged: object[] = [];
+  const log = { ...silentLog, warn: (line: object) => void logged.push(line) };
+  const down: HealthCheck = { ...good, check: () => Promise.reject(new Error('no leader')) };
+  const routes = healthRoutes({
+    checks: () => [bad, { ...bad, name: 'other' }, down],
+    log,
+    sleep: () => new Promise(() => {}),
+  });
+  for (const path of ['/readyz', '/readyz', '/healthz']) await ask(routes, path);
+  t.strictSame(logged, [
+    { check: bad.name, error: 'not finished' },
+    { check: 'etcd', error: 'no leader' },
+  ]);
+});
+
 void t.test('/version returns the version of the API', async (t) => {
   t.match(JSON.parse((await ask(versionRoutes(), '/version')).body), {
     major: '1',
