@@ -1,10 +1,12 @@
-import { rfc3339 } from '../../base/clock.ts';
+import { rfc3339, systemClock } from '../../base/clock.ts';
 import type { KubeClient } from '../types.ts';
 import { readLines } from './read-lines.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
 
 /** Remembers which lines of a log have been read, so that reading can continue on a new connection. */
 export class Position {
+  /** when the log was first opened, by the monotonic clock */
+  openedAtMs: number | undefined;
   #lastMs = -Infinity;
   #linesAtLastMs = 0;
 
@@ -53,10 +55,14 @@ function pathOf({ source, range, position, follow, previous }: ContainerLogReque
   const query = new URLSearchParams({ container: source.container, timestamps: 'true' });
   if (follow) query.set('follow', 'true');
   if (previous) query.set('previous', 'true');
-  if (position.isAtStart) {
+  if (!position.isAtStart) query.set('sinceTime', position.sinceTime);
+  else if (range.tailLines === 0 && position.openedAtMs !== undefined) {
+    // a second `tailLines=0` would skip the lines that were written between the two connections
+    query.set('sinceSeconds', `${Math.ceil((systemClock.monotonicMs() - position.openedAtMs) / 1000)}`);
+  } else {
     if (range.tailLines !== undefined) query.set('tailLines', `${range.tailLines}`);
     if (range.sinceSeconds !== undefined) query.set('sinceSeconds', `${range.sinceSeconds}`);
-  } else query.set('sinceTime', position.sinceTime);
+  }
   const [namespace, pod] = [source.namespace, source.pod].map(encodeURIComponent);
   return `/api/v1/namespaces/${namespace}/pods/${pod}/log?${query.toString()}`;
 }
@@ -67,6 +73,7 @@ export async function* containerLog(request: ContainerLogRequest): AsyncGenerato
   if (client.stream === undefined) throw new Error('this client cannot read logs');
   const isNew = position.isAtStart ? undefined : position.filter();
   const chunks = await client.stream(pathOf(request), signal);
+  position.openedAtMs ??= systemClock.monotonicMs();
   request.onOpen?.();
   for await (const all of readLines(chunks, source)) {
     const lines = isNew === undefined ? all : all.filter(isNew);

@@ -101,8 +101,8 @@ class Follower {
           await this.order.push(lines);
         }
       } catch (error) {
-        if (signal.aborted || isNotFound(error)) return;
-        this.#problems.report(error, source);
+        // a 404 does not prove that the pod is gone: a kubelet that has just started knows no pods yet
+        if (!signal.aborted && !isNotFound(error)) this.#problems.report(error, source);
       }
       if (wasRunning) await sleep(retryMs, clock, signal).catch(() => {});
       if (isReplaced()) return;

@@ -78,6 +78,27 @@ void t.test('podLogs merges and follows the logs of matching pods, including pod
   t.ok(requests.some((path) => path.includes('/a/log') && path.includes('sinceTime=2026-01-02T03%3A04%3A05Z')));
 });
 
+void t.test(
+  'following only new lines survives a restart of the kubelet, and asks for the lines of the gap',
+  async (t) => {
+    const server = new FakeApiServer([pods]);
+    const client = createKubeClient({ servers: [await server.listen()] });
+    t.teardown(async () => {
+      await client.close();
+      await server.close();
+    });
+    await client.resource(pods).create(pod('a', 'a1'));
+    const requests: string[] = [];
+    const unknown = new ApiError(404, 'NotFound', 'pod "a" does not exist');
+    const logs = withLogs(client, { a: ['', unknown, `${line(1, 'a1')}…`] }, requests);
+    const abort = new AbortController();
+    const options = { client: logs, scope: {}, follow: true, range: { tailLines: 0 }, signal: abort.signal };
+    for await (const lines of podLogs(options)) if (lines[0]?.text === 'a1') abort.abort();
+    const ranges = requests.map((path) => /&(\w+)=\d+$/.exec(path)?.[1]);
+    t.strictSame(ranges, ['tailLines', 'sinceSeconds', 'sinceSeconds']);
+  },
+);
+
 void t.test('podLogs reports a log that cannot be read, and refuses to read too many logs at once', async (t) => {
   const server = new FakeApiServer([pods]);
   const client = createKubeClient({ servers: [await server.listen()] });
