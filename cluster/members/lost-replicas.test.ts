@@ -18,6 +18,7 @@ import {
   noteStarted,
   repairOf,
 } from './lost-replicas.ts';
+import { restoredDirOf, swapInRestoredStores } from './changes/restored-stores.ts';
 import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
@@ -133,6 +134,18 @@ void t.test('replicas that a recovery has removed can be replaced only if they a
     t.equal(damageOf(layout, 'replica-1')?.repair, repair);
     if (i > 0) t.throws(() => checkDamage(layout), /none can be replaced/);
   }
+});
+
+void t.test('a replica that was damaged is no longer after a restore', async (t) => {
+  const layout = newCluster(t, 1);
+  begin(layout, 1);
+  for (const dir of [layout.runDir, layout.logDir, join(restoredDirOf(layout, 'replica-1'), 'raft')])
+    mkdirSync(dir, { recursive: true });
+  writeFileSync(join(layout.runDir, 'replica-1.json'), JSON.stringify({ pid: process.pid, started: 'earlier' }));
+  writeFileSync(logFileOf(layout, 'replica-1'), 'kuorum: the member has been permanently removed from the cluster\n');
+  t.not(damageOf(layout, 'replica-1'), null);
+  swapInRestoredStores(layout, () => {});
+  t.equal(damageOf(layout, 'replica-1'), null);
 });
 
 void t.test('replicas with foreign data can be replaced only if they are a minority', async (t) => {

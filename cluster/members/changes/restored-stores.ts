@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { moveFolder } from '../../../base/files/data-folder.ts';
+import { forgetRun } from '../../processes/processes.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { noteRestored } from '../../state/layout/state.ts';
 import { setReplicaRole } from '../replica-roles.ts';
@@ -12,6 +13,7 @@ export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${d
 export function swapInRestoredStores(layout: Layout, say: ReportProgress): void {
   for (const { name, dir } of layout.replicas) {
     if (existsSync(restoredDirOf(layout, name))) {
+      forgetRun(layout, name); // the last run may have ended because the old store was damaged
       const aside = setAside(dir, 'before-restore');
       if (aside !== undefined) say(`moved ${dir} to ${aside}`);
       moveFolder(restoredDirOf(layout, name), dir);
