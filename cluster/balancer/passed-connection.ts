@@ -91,7 +91,7 @@ export class PassedConnection {
       cancelTimeout();
       if (this.#upstream !== upstream) return;
       if (!isConnected) backend.failures++;
-      this.#closed();
+      if (!this.#move()) this.#client.destroySoon(); // closes once the server's last data is sent
     });
     upstream.once('connect', () => {
       isConnected = true;
@@ -100,10 +100,11 @@ export class PassedConnection {
     });
   }
 
-  /** Called when the API server refuses or closes the connection. */
-  #closed(): void {
-    if (this.isMovable && this.#untried.length > 0) this.passTo(this.#untried);
-    else this.#client.destroySoon(); // closes once the server's last data is sent
+  /** Passes the connection to the next API server. Returns false if none can take over. */
+  #move(): boolean {
+    if (!this.isMovable || this.#untried.length === 0) return false;
+    this.passTo(this.#untried);
+    return true;
   }
 
   #join(upstream: Socket): void {
@@ -114,7 +115,10 @@ export class PassedConnection {
       this.#isWaiting = false;
       this.#hello = undefined;
     });
-    client.pipe(upstream).pipe(client);
+    upstream.once('end', () => {
+      if (!this.#move()) client.end();
+    });
+    client.pipe(upstream).pipe(client, { end: false });
   }
 
   #onClientData(chunk: Buffer): void {
