@@ -40,6 +40,9 @@ echo '{"ServerURL":"helped.test","Username":"<token>","Secret":"s3"}'
     const found = await userLogin(registry, repository, { HOME: root });
     t.strictSame(found?.auth, auth, `${registry}/${repository}`);
   }
+  const noteOf = async (registry: string) => (await userLogin(registry, 'app', { HOME: root }))?.note;
+  t.equal(await noteOf('unknown.test'), undefined);
+  t.match(await noteOf('absent.test'), /^docker-credential-none failed: .*ENOENT/);
   const variable = JSON.stringify({ auths: { 'quay.io': { auth: 'dmFy' } } });
   const found = await userLogin('quay.io', 'app', { HOME: root, DOCKER_AUTH_CONFIG: variable });
   t.strictSame(found, { note: 'with the login in DOCKER_AUTH_CONFIG', auth: { auth: 'dmFy' } });
@@ -57,6 +60,8 @@ void t.test('userLogin accepts a byte order mark, and names an invalid file with
   };
   t.match(await login('\uFEFF{"auths":{"quay.io":{"auth":"c2VjcmV0"}}}\r\n'), { auth: { auth: 'c2VjcmV0' } });
   t.equal(await login('\n'), undefined);
+  const plain = { username: 'u', password: 'p' };
+  t.strictSame((await login(JSON.stringify({ auths: { 'quay.io': plain } })))?.auth, plain);
   t.strictSame(await login('{"auths": c2VjcmV0}'), { note: 'config.json is ignored: it is not JSON', auth: undefined });
   t.strictSame(await login('{"auths":{"ghcr.io":"c2VjcmV0"}}'), {
     note: 'config.json is ignored: auths.ghcr.io must be a map',

@@ -13,7 +13,9 @@ import type { PullAuth } from './settings.ts';
 
 /** The credentials in Docker's configuration. Podman uses the same format. */
 const dockerConfig = {
-  auths: { '*': { auth: 'string', identitytoken: 'string', registrytoken: 'string' } },
+  auths: {
+    '*': { auth: 'string', username: 'string', password: 'string', identitytoken: 'string', registrytoken: 'string' },
+  },
   /** the helper program for each registry */
   credHelpers: { '*': 'string' },
   /** the helper program for registries that are not in `credHelpers` */
@@ -22,7 +24,7 @@ const dockerConfig = {
 type DockerConfig = Decoded<typeof dockerConfig>;
 
 export interface UserLogin {
-  /** added to the error if a pull is denied: the login's source, or which login files are invalid */
+  /** added to the error if a pull is denied: the login's source, or which login files and helpers failed */
   readonly note: string;
   readonly auth: PullAuth | undefined;
 }
@@ -31,16 +33,16 @@ export interface UserLogin {
 const dockerHubKey = 'https://index.docker.io/v1/';
 /** Long enough for helpers that ask the user for a password. */
 const helperTimeoutMs = 60_000;
+/** A helper prints this if it has no login for a registry. */
+const noLoginAnswer = 'credentials not found in native keychain';
 
-/** Throws if the configuration is invalid. The error does not quote the text, which has passwords. */
-function parsed(text: string): DockerConfig {
-  let json: unknown;
+/** The error for invalid JSON does not quote the text, which has passwords. */
+function jsonOf(text: string): unknown {
   try {
-    json = JSON.parse(text.trim() || '{}'); // `trim` also removes a byte order mark
+    return JSON.parse(text.trim() || '{}'); // `trim` also removes a byte order mark
   } catch {
     throw new Error('it is not JSON');
   }
-  return decodeShape(json, dockerConfig);
 }
 
 /** Turns a key of `auths` into a prefix of image names: `https://ghcr.io/v2/` → `ghcr.io`. */
@@ -56,10 +58,10 @@ function loginIn({ auths = {} }: DockerConfig, repository: string): PullAuth | u
     .filter(({ prefix }) => `${repository}/`.startsWith(`${prefix}/`))
     .sort((a, b) => b.prefix.length - a.prefix.length);
   for (const { login } of matches) {
-    const { auth, identitytoken: identityToken, registrytoken: registryToken } = login;
-    if (auth || identityToken || registryToken) {
+    const { auth, username, password = '', identitytoken: identityToken, registrytoken: registryToken } = login;
+    if (auth || username || identityToken || registryToken) {
       return {
-        ...(auth && { auth }),
+        ...(auth ? { auth } : username && { username, password }),
         ...(identityToken && { identityToken }),
         ...(registryToken && { registryToken }),
       };
@@ -68,29 +70,34 @@ function loginIn({ auths = {} }: DockerConfig, repository: string): PullAuth | u
   return undefined;
 }
 
-/** Gets a login from the credential helper `docker-credential-NAME`. Undefined if the helper fails or has none. */
-async function askHelper(name: string, key: string): Promise<PullAuth | undefined> {
-  const child = spawn(`docker-credential-${name}`, ['get'], {
+/** Gets a login from a credential helper. Returns undefined if it has none, and throws if it fails. */
+async function askHelper(program: string, key: string): Promise<PullAuth | undefined> {
+  const child = spawn(program, ['get'], {
     stdio: ['pipe', 'pipe', 'ignore'],
     signal: timeoutSignal(helperTimeoutMs),
   });
   child.stdin.on('error', () => {});
   child.stdin.end(key);
-  try {
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-    if (code !== 0) return undefined;
-    const { Username = '', Secret = '' } = decodeShape(JSON.parse(output), { Username: 'string', Secret: 'string' });
-    return Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret };
-  } catch {
-    return undefined;
-  }
+  const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  if (output.trim() === noLoginAnswer) return undefined;
+  if (code !== 0) throw new Error(`exit code ${code}`);
+  const { Username = '', Secret = '' } = decodeShape(jsonOf(output), { Username: 'string', Secret: 'string' });
+  return Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret };
 }
 
-async function loginFrom(config: DockerConfig, registry: string, repository: string): Promise<PullAuth | undefined> {
+/** Adds to `problems` if a helper fails, and then uses the file's own login. */
+async function loginFrom(
+  config: DockerConfig,
+  registry: string,
+  repository: string,
+  problems: string[],
+): Promise<PullAuth | undefined> {
   const key = registry === 'docker.io' ? dockerHubKey : registry;
   const helpers = lookupTable(config.credHelpers ?? {});
   const helper = helpers[key] ?? helpers[registry] ?? config.credsStore;
-  const login = helper ? await askHelper(helper, key) : undefined;
+  const program = `docker-credential-${helper}`;
+  const report = (error: unknown): undefined => void problems.push(`${program} failed: ${messageOf(error)}`);
+  const login = helper ? await askHelper(program, key).catch(report) : undefined;
   return login ?? loginIn(config, `${registry}/${repository}`);
 }
 
@@ -110,20 +117,20 @@ export async function userLogin(
     REGISTRY_AUTH_FILE || (XDG_RUNTIME_DIR ? join(XDG_RUNTIME_DIR, 'containers/auth.json') : ''),
     join(HOME, '.config/containers/auth.json'),
   ];
-  const unreadable: string[] = [];
+  const problems: string[] = [];
   for (const source of [variable, ...files]) {
     try {
       const text =
         source === variable ? environment[variable] : await readFile(source, 'utf8').catch(undefinedIfMissing);
-      const config = parsed(text ?? '');
+      const config = decodeShape(jsonOf(text ?? ''), dockerConfig);
       const auth =
         source === variable
           ? loginIn(config, `${registry}/${repository}`)
-          : await loginFrom(config, registry, repository);
+          : await loginFrom(config, registry, repository, problems);
       if (auth !== undefined) return { note: `with the login in ${source}`, auth };
     } catch (error) {
-      unreadable.push(`${source} is ignored: ${messageOf(error)}`);
+      problems.push(`${source} is ignored: ${messageOf(error)}`);
     }
   }
-  return unreadable.length === 0 ? undefined : { note: unreadable.join('; '), auth: undefined };
+  return problems.length === 0 ? undefined : { note: problems.join('; '), auth: undefined };
 }
