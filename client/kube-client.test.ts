@@ -147,7 +147,11 @@ void t.test('parseKubeconfig reads embedded certificates, and names the problem 
   const users = 'users: [{name: u, user: {client-certificate-data: Q0VSVA==, client-key-data: S0VZ}}]';
   const expected = { servers: ['https://127.0.0.1:6443'], ca: 'CA', cert: 'CERT', key: 'KEY' };
   test.match(parseKubeconfig(`${base}\n${users}`, 'f'), expected, 'embedded certificates');
+  const bare = base.replace('https://', '');
+  test.strictSame(parseKubeconfig(bare, 'f').servers, expected.servers, 'with a CA, the default scheme is https');
+  test.strictSame(parseKubeconfig(bare.replace('Q0E=', '""'), 'f').servers, ['http://127.0.0.1:6443']);
   const cases: [string, string, RegExp][] = [
+    ['bad port', base.replace('6443', 'PORT'), /f: cluster "k": the server "https:..127.0.0.1:PORT" is not a URL/],
     ['no context', 'clusters: []', /kubeconfig f: no current-context/],
     ['unknown context', 'current-context: x', /no context "x"/],
     ['not YAML', 'a: [', /not YAML/],

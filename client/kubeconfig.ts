@@ -166,14 +166,20 @@ export function connectionOf(
   const cert = pem(user['client-certificate-data'], user['client-certificate']);
   // as in kubectl, static credentials take precedence over credential plugins
   const hasSecret = Boolean(user.token || user.tokenFile || username);
+  const address = cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`);
+  // as in kubectl, the cluster's TLS settings decide a missing scheme
+  const scheme = ca !== undefined || cluster['insecure-skip-tls-verify'] ? 'https' : 'http';
+  const server = address.includes('://') ? address : `${scheme}://${address}`;
+  const failCluster = (what: string): never => fail(`cluster "${context.cluster ?? ''}": ${what}`);
+  if (!URL.canParse(server)) failCluster(`the server "${address}" is not a URL`);
   return {
-    servers: [cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`)],
+    servers: [server],
     ca,
     cert,
     key: pem(user['client-key-data'], user['client-key']),
     ...tokenOf(user, path),
     ...impersonationOf(user, failUser),
-    ...proxyOf(cluster, (what) => fail(`cluster "${context.cluster ?? ''}": ${what}`)),
+    ...proxyOf(cluster, failCluster),
     tlsServerName: cluster['tls-server-name'],
     insecureSkipTlsVerify: cluster['insecure-skip-tls-verify'],
     ...(exec && !hasSecret && !cert && programOf(exec, cluster, ca)),
