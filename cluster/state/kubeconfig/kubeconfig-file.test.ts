@@ -78,6 +78,30 @@ void t.test('a renewal keeps the user’s namespace and contexts, but replaces i
   t.strictSame(await afterRenewal(`${stringify(fresh())}[`), fresh());
 });
 
+void t.test('no repair of the kubeconfig loses the credentials of another cluster', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const fresh = parse(kubeconfigFor(layout, 'admin'));
+  const cluster = { name: 'prod', cluster: { server: 'https://prod.test' } };
+  const user = { name: 'jane', user: { token: 'secret' } };
+  const whole = {
+    ...fresh,
+    'current-context': 'prod',
+    clusters: [cluster, ...fresh.clusters],
+    users: [user, ...fresh.users],
+  };
+  const edited = { name: 'kuorum', cluster: { server: 'https://localhost:6443', 'insecure-skip-tls-verify': true } };
+  for (const edit of [{ clusters: [cluster, edited] }, { clusters: [cluster] }, { users: [user] }]) {
+    writeFileSync(layout.kubeconfig, stringify({ ...whole, ...edit }));
+    writeKubeconfig(layout, false);
+    t.strictSame(parse(readFileSync(layout.kubeconfig, 'utf8')), whole);
+  }
+  const invalid = stringify(whole).replace(layout.balancerUrl, '"');
+  writeFileSync(layout.kubeconfig, invalid);
+  writeKubeconfig(layout, false);
+  t.equal(readFileSync(`${layout.kubeconfig}.invalid`, 'utf8'), invalid);
+});
+
 void t.test('a lost current context is restored, and the user’s contexts stay', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir: t.testdir() });
   await ensurePki(layout, false);

@@ -2,7 +2,14 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import { KubeconfigMergeError, lacksContext, renewEntry, useContext, type KubeconfigEntry } from './merge-entries.ts';
+import {
+  KubeconfigMergeError,
+  lacksContext,
+  renewEntry,
+  repairAmongOthers,
+  useContext,
+  type KubeconfigEntry,
+} from './merge-entries.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair, readPkiFile } from '../pki/pem-files.ts';
 
@@ -75,6 +82,21 @@ function withCertificate(text: string, entry: KubeconfigEntry): string {
 const neededField =
   /\b(?:server|certificate-authority-data|client-certificate-data)["']?:\s+(["']?)([^\s"',{}]+)\1(?=[\s,}]|$)/g;
 
+/**
+ * Returns a working kubeconfig in place of `text`. While $KUBECONFIG names this file, other tools add their clusters to
+ * it, so those must stay. A file that cannot be parsed is saved as `kubeconfig.invalid`.
+ */
+function repaired(layout: Layout, text: string, entry: KubeconfigEntry): string {
+  try {
+    const shared = text === '' ? undefined : repairAmongOthers(text, entry);
+    if (shared !== undefined) return shared;
+  } catch (error) {
+    if (!(error instanceof KubeconfigMergeError)) throw error;
+    writeWholeSync(`${layout.kubeconfig}.invalid`, text);
+  }
+  return kubeconfigFor(layout, 'admin');
+}
+
 /** Writes the cluster's kubeconfig. In a valid file it updates only the credentials, to keep the user's edits. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const entry = adminEntry(layout, layout.config.name);
@@ -85,7 +107,7 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const values = [...updated.matchAll(neededField)].map((found) => found[2]);
   const needed = [entry.server, entry.authority, entry.certificate];
   const isUsable = hasWholeKubeconfig(layout, present) && needed.every((value) => values.includes(value));
-  const text = isUsable ? updated : kubeconfigFor(layout, 'admin');
+  const text = isUsable ? updated : repaired(layout, present, entry);
   if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
 }
 

@@ -145,11 +145,23 @@ export function takenBy(
  */
 export function mergeEntry(source: string, entry: KubeconfigEntry): string {
   const document = read(source);
-  const { name, server, authority } = entry;
-  put(document, 'clusters', name, 'cluster', { server, 'certificate-authority-data': authority });
-  putUser(document, entry);
-  put(document, 'contexts', name, 'context', { cluster: name, user: userOf(name) });
-  document.set('current-context', scalar(name));
+  putEntry(document, entry);
+  document.set('current-context', scalar(entry.name));
+  return write(document, source);
+}
+
+/**
+ * Replaces the entry's cluster and user in a kubeconfig that also has the credentials of other clusters. Those stay, as
+ * does the current context. Returns undefined if there are no others.
+ */
+export function repairAmongOthers(source: string, entry: KubeconfigEntry): string | undefined {
+  const document = read(source);
+  removeNamed(document, 'clusters', entry.name);
+  removeNamed(document, 'users', userOf(entry.name));
+  const has = (list: List, field: string): boolean =>
+    listOf(document, list).items.some((item) => isMap(item) && isMap(item.get(field)));
+  if (!has('clusters', 'cluster') && !has('users', 'user')) return undefined;
+  putEntry(document, entry);
   return write(document, source);
 }
 
@@ -171,6 +183,19 @@ export function useContext(source: string, entry: KubeconfigEntry): string {
   return write(document, source);
 }
 
+function putEntry(document: Document, entry: KubeconfigEntry): void {
+  const { name, server, authority } = entry;
+  put(document, 'clusters', name, 'cluster', { server, 'certificate-authority-data': authority });
+  putUser(document, entry);
+  put(document, 'contexts', name, 'context', { cluster: name, user: userOf(name) });
+}
+
+function removeNamed(document: Document, list: List, name: string): void {
+  const entries = listOf(document, list);
+  const found = entryNamed(entries, name);
+  if (found !== undefined) entries.items.splice(entries.items.indexOf(found), 1);
+}
+
 function putUser(document: Document, { name, certificate, key }: KubeconfigEntry): void {
   const values = { 'client-certificate-data': certificate, 'client-key-data': key };
   put(document, 'users', userOf(name), 'user', values);
@@ -190,18 +215,11 @@ export function renewEntry(source: string, entry: KubeconfigEntry): string {
 /** Removes the entry from `source` if it still has the same CA, and so is the same cluster. */
 export function removeEntry(source: string, { name, authority }: Pick<KubeconfigEntry, 'name' | 'authority'>): string {
   const document = read(source);
-  const clusters = listOf(document, 'clusters');
-  const cluster = entryNamed(clusters, name);
+  const cluster = entryNamed(listOf(document, 'clusters'), name);
   if (textAt(cluster, 'cluster', 'certificate-authority-data') !== authority) return source;
-  for (const [list, named] of [
-    ['clusters', name],
-    ['users', userOf(name)],
-    ['contexts', name],
-  ] as const) {
-    const entries = listOf(document, list);
-    const found = entryNamed(entries, named);
-    if (found !== undefined) entries.items.splice(entries.items.indexOf(found), 1);
-  }
+  removeNamed(document, 'clusters', name);
+  removeNamed(document, 'users', userOf(name));
+  removeNamed(document, 'contexts', name);
   if (document.get('current-context') === name) document.set('current-context', scalar(''));
   return write(document, source);
 }
