@@ -121,6 +121,14 @@ void t.test('the user is warned of API server flags that a cluster ignores', asy
   ]);
 });
 
+void t.test('the user is told if audit flags replace the export of the audit log', async (t) => {
+  const folder = t.testdir({ 'audit.yaml': '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}' });
+  const flags = { 'kube-apiserver': { 'audit-policy-file': join(folder, 'audit.yaml'), 'audit-log-path': '-' } };
+  const check = (otlp: string) => checkClusterFlags(layoutOf(parseClusterConfig(`otlp: {${otlp}}`, 'test')), { flags });
+  t.match(await check('endpoint: "http://127.0.0.1:4318"'), [/replace the audit log that Kuorum would export/]);
+  t.strictSame(await check(''), []);
+});
+
 void t.test('with --kubelet-* flags, an API server still finds kubelets and uses renewed certificates', async (t) => {
   const config = parseClusterConfig('{replicas: 1, nodes: {count: 1, runtime: simulated}}', 'c');
   const layout = layoutOf({ ...config, dataDir: t.testdir() });

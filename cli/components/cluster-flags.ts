@@ -177,8 +177,12 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   const skipped = existsSync(layout.pkiDir) ? /^--kubelet-client-/ : /^--(service-account|kubelet)-/;
   const userArgs = argsOf(flags).filter((arg) => !skipped.test(arg));
   const log: Log = { ...silentLog, warn: (fields, text) => void notes.push(noteOf({ fields, text })) };
-  const { tokenFile } = serverSettings(readApiserverFlags([...own, ...userArgs]), log);
+  const { tokenFile, audit } = serverSettings(readApiserverFlags([...own, ...userArgs]), log);
   if (tokenFile) withErrorPrefix('--token-auth-file', () => new TokenFile(tokenFile.text, tokenFile.name, log));
+  const exported =
+    audit && (await import('../../cluster/cluster.ts')).exportSettingsOf(layout.config.otlp, process.env);
+  if (exported?.kinds.includes('audit'))
+    notes.push('flags.kube-apiserver: the --audit-* flags replace the audit log that Kuorum would export by OTLP');
   return notes;
 }
 
