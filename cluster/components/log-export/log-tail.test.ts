@@ -97,3 +97,11 @@ for (const [kind, damaged] of Object.entries({ empty: '', 'filled with zeros': '
 void t.test('auditRecords exports a line that is no JSON object as plain text', async (t) => {
   t.strictSame(auditRecords(Buffer.from('null\n'), false).records, [{ timeNs: 0n, text: 'null', attributes: {} }]);
 });
+
+void t.test("an unfinished line holds back a container's other stream for at most 10 s", async (t) => {
+  const textsAt = (second: number): string[] => {
+    const log = `2026-01-02T03:04:00Z stdout P 50%\n2026-01-02T03:04:${second}Z stderr F slow\n`;
+    return containerRecords(Buffer.from(log), false).records.map(({ text }) => text);
+  };
+  t.strictSame([textsAt(10), textsAt(11)], [[], ['50%', 'slow']]);
+});

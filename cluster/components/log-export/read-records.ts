@@ -13,6 +13,8 @@ export interface Read {
 export type RecordReader = (text: Buffer, isLast: boolean) => Read;
 
 const newline = 10;
+/** How long an unfinished line, such as a progress bar, may hold back the container's other stream. */
+const openLineNsMax = 10_000_000_000n;
 
 interface Line {
   readonly bytes: Buffer;
@@ -52,6 +54,9 @@ export const containerRecords: RecordReader = (text, isLast) => {
     const line = parseLogLine(bytes);
     if (line !== undefined) {
       const { time, stream, text: part } = line;
+      for (const [other, since] of open) {
+        if (other !== stream && timeNsOf(time) - timeNsOf(since.time) > openLineNsMax) end(other);
+      }
       const isWhole = part.at(-1) === newline;
       const begun = open.get(stream) ?? { time, parts: [] };
       begun.parts.push(isWhole ? part.subarray(0, -1) : part);
