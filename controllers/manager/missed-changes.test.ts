@@ -108,8 +108,8 @@ void t.test('a volume is released if its claim is deleted before it reaches the 
   test.strictSame(phases, ['Released']);
 });
 
-void t.test('a node that loses the request to delete a folder is asked again', async (test) => {
-  const { stored, set, takeRequests } = start(test, localVolumeController);
+void t.test('a lost request to delete a folder is repeated, and withdrawn if the volume is retained', async (test) => {
+  const { stored, set, takeRequests, takeWrites } = start(test, localVolumeController);
   const name = `pvc-${randomUUID()}`;
   const volume = {
     metadata: { name, annotations: { [provisionedBy]: localProvisioner, [selectedNode]: 'n1' } },
@@ -122,6 +122,11 @@ void t.test('a node that loses the request to delete a folder is asked again', a
   test.strictSame(await takeRequests(), []);
   set(nodes, { metadata: { name: 'n1' } });
   test.strictSame(await takeRequests(), ['patch nodes']);
+  set(persistentVolumes, { ...volume, spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+  test.strictSame(await takeRequests(), [], 'the cache does not show the request yet');
+  set(nodes, { metadata: { name: 'n1', annotations: { [removalAnnotation(name)]: 'remove' } } });
+  const body = { metadata: { annotations: { [removalAnnotation(name)]: null } } };
+  test.strictSame((await takeWrites())[0], { request: 'patch nodes', body });
 });
 
 void t.test('a DaemonSet adopts a revision that becomes an orphan after its last sync', async (test) => {

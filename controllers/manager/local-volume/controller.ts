@@ -65,7 +65,12 @@ function volumeRemover({ client, informers }: ControllerContext): (name: string)
       return;
     }
     const remover = removerOf(volume, machines.list());
-    if (planRemoval(volume, remover) === 'none') return;
+    if (planRemoval(volume, remover) === 'none') {
+      // a user may have rescued the volume, for example with the policy Retain, so withdraw our request
+      for (const node of machines.list())
+        if (node.metadata?.annotations?.[removalAnnotation(name)]) await markAt(client, keyOf(node), name, null);
+      return;
+    }
     // Read the volume from the server before we delete data, because its reclaim policy may have changed.
     const next = planRemoval(await client.resource(persistentVolumes).get(name), remover);
     if (next === 'ask-node') await markAt(client, remover?.metadata?.name ?? '', name, 'remove');
@@ -108,7 +113,13 @@ export function localVolumeController(context: ControllerContext): Controller {
       watch(persistentVolumes, { wakes: keyOf }),
       watch(persistentVolumes, { on: ['deleted'], wakes: waitingClaims }),
       watch(storageClasses, { on: ['added'], wakes: waitingClaims }),
-      watch(nodes, { on: ['added', 'updated'], wakes: ({ metadata }) => removalsOf(metadata?.annotations, 'removed') }),
+      watch(nodes, {
+        on: ['added', 'updated'],
+        wakes: ({ metadata }) => [
+          ...removalsOf(metadata?.annotations, 'remove'),
+          ...removalsOf(metadata?.annotations, 'removed'),
+        ],
+      }),
       // `kubectl replace` may drop our requests from a node
       watch(nodes, {
         on: ['updated'],
