@@ -11,6 +11,13 @@ export function isTimeZone(name: string): boolean {
   }
 }
 
+/** Returns the process's time zone. As in Go, an empty `TZ` or one such as `GMT+3` means UTC. */
+export function ownTimeZone(): string {
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  // if `TZ` names a file, Intl returns undefined despite its types, and accepts that as the process's zone
+  return typeof timeZone === 'string' && !isTimeZone(timeZone) ? 'UTC' : timeZone;
+}
+
 const zonesMax = 100;
 const formatOf = memoized(
   zonesMax,

@@ -1,3 +1,4 @@
+import { ownTimeZone } from '../../../api/cron/time-zone.ts';
 import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts';
 import type { ObjectReference } from '../../../api/types/core-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
@@ -51,7 +52,7 @@ class Schedules {
    * It is read on first use, because loading the locale data would slow down each start of a cluster
    */
   get #zone(): string {
-    return (this.#knownZone ??= new Intl.DateTimeFormat().resolvedOptions().timeZone);
+    return (this.#knownZone ??= ownTimeZone());
   }
 
   forget(key: string): void {
