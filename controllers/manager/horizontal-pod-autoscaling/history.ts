@@ -24,12 +24,13 @@ const keptMs = 3_600_000;
 /** Enough for more than one entry a second for an hour. */
 const entriesMax = 4_000;
 
-const recent = <T extends { readonly atMs: number }>(entries: readonly T[], nowMs: number): T[] =>
-  entries.filter(({ atMs }) => atMs >= nowMs - keptMs).slice(1 - entriesMax);
+const recent = <T extends { readonly atMs: number }>(entries: readonly T[], nowMs: number, windowMs = 0): T[] =>
+  entries.filter(({ atMs }) => atMs >= nowMs - Math.max(keptMs, windowMs)).slice(1 - entriesMax);
 
-export const withRecommendation = (history: History, replicas: number, nowMs: number): History => ({
+/** `windowMs` is the default stabilization window, which a flag may make longer than `keptMs`. */
+export const withRecommendation = (history: History, replicas: number, nowMs: number, windowMs?: number): History => ({
   ...history,
-  recommendations: [...recent(history.recommendations, nowMs), { replicas, atMs: nowMs }],
+  recommendations: [...recent(history.recommendations, nowMs, windowMs), { replicas, atMs: nowMs }],
 });
 
 export const withChange = (history: History, by: number, nowMs: number): History => ({

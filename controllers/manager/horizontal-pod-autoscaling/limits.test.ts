@@ -118,5 +118,6 @@ void t.test('the history drops recommendations after one hour, and limits their 
   for (let second = 1; second <= 10_000; second++) history = withRecommendation(history, second, second * 500);
   t.equal(history.recommendations.length, 4000);
   t.equal(withRecommendation(history, 1, 100_000_000).recommendations.length, 1);
+  t.equal(withRecommendation(history, 1, 100_000_000, 100_000_000).recommendations.length, 4000, 'a longer window');
   t.end();
 });

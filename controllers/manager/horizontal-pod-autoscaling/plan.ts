@@ -243,7 +243,7 @@ function withinLimits(
     draft.history,
     elapsedMs,
   );
-  draft.history = withRecommendation(draft.history, desired, elapsedMs);
+  draft.history = withRecommendation(draft.history, desired, elapsedMs, settings.downscaleStabilizationMs);
   draft.set('AbleToScale', true, able);
   draft.set('ScalingLimited', held.isLimited, held);
   return current === 0 ? Math.max(replicas, least) : replicas;

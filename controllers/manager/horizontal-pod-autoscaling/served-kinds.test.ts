@@ -19,5 +19,6 @@ void t.test('ServedKinds uses an API group’s preferred version, or another one
     t.equal((await kindsWith(available).resourceOf('a.test', 'App')).version, available[0]);
     t.equal(await kindsWith(available).versionOf('a.test'), available[0]);
   }
+  t.equal((await kindsWith(['v2']).resourceOf('a.test', 'app')).kind, 'App');
   await t.rejects(kindsWith([]).versionOf('a.test'), { message: 'v2 is unavailable' });
 });

@@ -81,8 +81,11 @@ export class ServedKinds {
 
 function refIn({ versions }: Group, group: string, kind: string): ResourceRef | undefined {
   for (const { version, resources } of versions) {
-    const found = resources.find((resource) => resource.kind === kind && !resource.name.includes('/'));
-    if (found) return { group, version, resource: found.name, kind, namespaced: found.namespaced };
+    // Kubernetes also accepts a kind in lower case
+    const found = resources.find(
+      (each) => [each.kind, each.kind.toLowerCase()].includes(kind) && !each.name.includes('/'),
+    );
+    if (found) return { group, version, resource: found.name, kind: found.kind, namespaced: found.namespaced };
   }
   return undefined;
 }
