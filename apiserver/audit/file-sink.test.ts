@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { inBatches } from '../audit-files.ts';
 import { FileSink } from './file-sink.ts';
 
@@ -92,6 +93,25 @@ void t.test('the file of FileSink has all events since it or its folder was last
   }
   t.equal(statSync(path).mode & 0o777, 0o600);
   await sink.close();
+});
+
+void t.test('sinks that share a path keep all events in order, in files within the limit', async (t) => {
+  const folder = t.testdir();
+  const clock = new TestClock();
+  const options = { ...unlimited, path: join(folder, 'audit.log'), bytesMax: 50, clock };
+  const sinks = Array.from({ length: 3 }, () => new FileSink(options));
+  const random = seededRandom(1);
+  const events = Array.from({ length: 200 }, (_, number) => `${number}`);
+  for (const event of events) {
+    clock.advance(1);
+    sinks[random.below(sinks.length)]!.append(event);
+  }
+  await Promise.all(sinks.map((sink) => sink.close()));
+  const texts = readdirSync(folder)
+    .sort()
+    .map((name) => readFileSync(join(folder, name), 'utf8'));
+  t.equal(texts.join(''), `${events.join('\n')}\n`);
+  t.ok(texts.every(({ length }) => length <= options.bytesMax));
 });
 
 void t.test('FileSink waits while standard output is a full pipe', async (t) => {

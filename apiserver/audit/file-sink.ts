@@ -8,13 +8,14 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { systemClock, type Clock } from '../../base/clock.ts';
-import { reopenDeleted } from '../../base/files/reopen-deleted.ts';
+import { openLogFile } from '../../base/files/reopen-deleted.ts';
 import type { Log } from '../../base/log.ts';
 import type { AuditSink } from './audit-record.ts';
 
@@ -42,7 +43,6 @@ export class FileSink implements AuditSink {
   readonly #options: FileSinkOptions;
   readonly #clock: Clock;
   #fd: number;
-  #bytes = 0;
   /** true if a failed write has left an incomplete line at the end of the file */
   #isInsideLine = false;
   /** true if the last write failed; only the first of consecutive failures is logged */
@@ -55,32 +55,30 @@ export class FileSink implements AuditSink {
   constructor(options: FileSinkOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#fd = this.#open();
+    this.#fd = options.path === '-' ? standardOutput : openSync(options.path, 'a', 0o600);
   }
 
-  #open(): number {
-    if (this.#options.path === '-') return standardOutput;
-    const fd = openSync(this.#options.path, 'a', 0o600);
-    this.#bytes = fstatSync(fd).size;
-    return fd;
+  /** Reopens the path if its file was rotated or deleted, and returns the size. A cluster's replicas share the path. */
+  #followPath(): number {
+    const { path } = this.#options;
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found?.ino === fstatSync(this.#fd).ino) return found.size;
+    const old = this.#fd;
+    this.#fd = openLogFile(path);
+    closeSync(old);
+    this.#isInsideLine = false;
+    return found?.size ?? 0;
   }
 
   /** Writes synchronously, so the event is in the file when this returns. Throws if the write fails. */
   append(event: string): void {
     const { bytesMax, path } = this.#options;
-    const fd = path === '-' ? this.#fd : reopenDeleted(this.#fd, path);
-    if (fd !== this.#fd) {
-      this.#fd = fd;
-      this.#bytes = 0;
-      this.#isInsideLine = false;
-    }
+    const bytes = path === '-' ? 0 : this.#followPath();
+    if (bytesMax > 0 && bytes > 0 && bytes + Buffer.byteLength(event) >= bytesMax) this.#rotate();
     const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
-    if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
     // a write to a full disk or pipe may be partial
     for (let at = 0; at < line.length;) {
-      const written = this.#writeSome(line, at);
-      at += written;
-      this.#bytes += written;
+      at += this.#writeSome(line, at);
       this.#isInsideLine = line[at - 1] !== newline;
     }
   }
@@ -114,19 +112,18 @@ export class FileSink implements AuditSink {
     }
   }
 
-  /** If the rotation fails, the old file stays open, and the next write tries to rotate again. */
+  /** If the rotation fails, the next write tries again. */
   #rotate(): void {
     const { path, compress } = this.#options;
     const extension = extname(path);
     const stamp = new Date(this.#clock.nowMs()).toISOString().slice(0, -1).replaceAll(':', '-');
     const rotatedPath = join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
-    if (existsSync(path)) renameSync(path, rotatedPath); // an administrator may have moved or deleted it
-    const full = this.#fd;
-    this.#fd = this.#open();
-    closeSync(full);
+    // another replica may have just rotated the file
+    const isOurs = existsSync(path) && !existsSync(rotatedPath);
+    if (isOurs) renameSync(path, rotatedPath);
+    this.#followPath();
     this.#removeOld();
-    if (compress && existsSync(rotatedPath))
-      this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
+    if (compress && isOurs) this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
   }
 
   #removeOld(): void {
