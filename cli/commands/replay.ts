@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { untilAborted } from '../../base/abort.ts';
@@ -7,6 +7,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import { print, notice } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { withBackup } from '../backup/with-backup.ts';
 import { changesIn, historyText, revisionAt } from '../recording/history.ts';
@@ -56,10 +57,15 @@ function introduce(about: RecordingMetadata, revision: number | undefined, kubec
 }
 
 /** Starts a cluster from a recording. It runs until `command` exits or the user presses Ctrl-C. */
-export async function replay(file: string, command: readonly string[], options: ReplayOptions): Promise<void> {
-  const temporary = mkdtempSync(join(tmpdir(), 'kuorum-replay-'));
-  // clean up even if an error elsewhere ends the process
-  process.once('exit', () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }));
+export const replay = (file: string, command: readonly string[], options: ReplayOptions): Promise<void> =>
+  withTemporaryFolder(join(tmpdir(), 'kuorum-replay-'), (temporary) => replayIn(temporary, file, command, options));
+
+async function replayIn(
+  temporary: string,
+  file: string,
+  command: readonly string[],
+  options: ReplayOptions,
+): Promise<void> {
   const folder = join(temporary, 'recording');
   const dataDir = join(temporary, 'cluster');
   for (const each of [folder, dataDir]) mkdirSync(each);

@@ -1,10 +1,10 @@
 /** Copies images to the other machines of a cluster. Only multi-machine clusters load this module. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, statSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { print } from '../../base/print.ts';
 import { tarEnvironment } from '../../base/system/programs.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -28,15 +28,12 @@ export async function loadAndShare(
   source: ImageSource,
   load: (source: ImageSource) => Promise<NamedImage[]>,
 ): Promise<void> {
-  const folder = await mkdtemp(join(clusters[0]!.runDir, 'image-'));
-  try {
+  await withTemporaryFolder(join(clusters[0]!.runDir, 'image-'), async (folder) => {
     const file = await asFile(source, join(folder, 'archive.tar'));
     const names = namesOf(await load({ content: file, name: source.name }));
     for (const layout of clusters)
       for (const line of await shareArchive(layout, file, names, source.name)) print(`  ${line}`);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Stops offering these images to machines that join the clusters later. */

@@ -1,8 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { readPart } from '../../base/files/read-part.ts';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { version } from '../../base/version.ts';
 import { withAdminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -52,8 +53,7 @@ export async function recordCluster(
   failure: Pick<RecordingMetadata, 'command' | 'exitCode'> = {},
 ): Promise<void> {
   const { config, balancerUrl } = layout;
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
-  try {
+  await withTemporaryFolder(join(tmpdir(), 'kuorum-recording-'), async (folder) => {
     const [store, logs] = await Promise.all([
       saveStore(layout, folder),
       withAdminClient(layout, [balancerUrl], 'kuorum-record', podLogs).catch(() => []),
@@ -70,7 +70,5 @@ export async function recordCluster(
     const first = { path: 'about.json', content: Buffer.from(`${JSON.stringify(about, null, 2)}\n`) };
     const all = [first, { path: 'store.db', content: { file: store } }, ...componentLogs(layout), ...logs];
     await writeRecording(file, all, nowMs);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  });
 }
