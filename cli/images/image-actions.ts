@@ -10,7 +10,7 @@ import { imagesFolder, imagesFolderFault } from '../../node/images/images-folder
 import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import { nameOf as fullNameOf, parseReference } from '../../node/images/reference.ts';
 import { sizeText } from '../../node/images/size-text.ts';
-import { UserError } from '../../base/user-error.ts';
+import { UserError, throwUserError } from '../../base/user-error.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
 import { isSudo, linkedClusters, refuseRootAt } from '../../cluster/files.ts';
@@ -153,10 +153,11 @@ export async function list(output: string | undefined): Promise<void> {
 export async function remove(references: readonly string[]): Promise<void> {
   await withStore(async (store) => {
     // find all images first, because removing one also removes its other names, which later arguments may use
-    const images = await Promise.all(references.map((reference) => store.find(reference)));
+    const find = async (reference: string): Promise<NamedImage> =>
+      (await store.find(reference)) ?? throwUserError(`no image ${reference}; kuorum image list shows all images`);
+    const images = await Promise.all(references.map(find));
     for (const [i, image] of images.entries()) {
-      if (image === undefined) throw new UserError(`no image ${references[i]}; kuorum image list shows all images`);
-      if (images.findIndex((other) => other?.id === image.id) < i) continue;
+      if (images.findIndex((other) => other.id === image.id) < i) continue;
       if (image.names.includes(helloName)) {
         print(`Kept ${helloName}, because it is built in`);
         continue;
