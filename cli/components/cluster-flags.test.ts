@@ -121,6 +121,13 @@ void t.test('the user is warned of API server flags that a cluster ignores', asy
   ]);
 });
 
+void t.test('a flag can turn off bootstrap tokens, although off is its default', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const flags = { 'kube-apiserver': { 'enable-bootstrap-token-auth': false } };
+  t.equal(readClusterFlags(layout, { flags }, silentLog).apiServer?.bootstrapTokens, false);
+});
+
 void t.test('the user is told if audit flags replace the export of the audit log', async (t) => {
   const folder = t.testdir({ 'audit.yaml': '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}' });
   const flags = { 'kube-apiserver': { 'audit-policy-file': join(folder, 'audit.yaml'), 'audit-log-path': '-' } };

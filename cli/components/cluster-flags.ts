@@ -113,6 +113,8 @@ function apiserverOptions(
     // these two settings contain functions, so they never compare equal
     if (name === 'egress') return hasFlag('egress-selector-config-file');
     if (name === 'kubeletClient') return hasFlag('kubelet-');
+    // a cluster with an address enables bootstrap tokens, so the flag's default value is a change too
+    if (name === 'bootstrapTokens') return hasFlag('enable-bootstrap-token-auth');
     return !isDeepStrictEqual(value, before[name]);
   });
   return Object.fromEntries(changed);
