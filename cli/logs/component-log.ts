@@ -1,8 +1,8 @@
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
-import { pipeline } from 'node:stream/promises';
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { writeOutput } from '../../base/print.ts';
 import { readableLine } from '../../base/readable-log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { colors } from '../colors.ts';
@@ -14,8 +14,9 @@ const followPeriodMs = 200;
 
 type Copy = (path: string, start: number, end: number) => Promise<void>;
 
-const copy: Copy = (path, start, end) =>
-  pipeline(createReadStream(path, { start, end: end - 1 }), process.stdout, { end: false });
+const copy: Copy = async (path, start, end) => {
+  for await (const chunk of createReadStream(path, { start, end: end - 1 })) await writeOutput(chunk as Buffer);
+};
 
 /** Prints `format(line)` for each line, unless that is undefined. Buffers an incomplete line until the rest arrives. */
 function lineCopy(format: (line: string) => string | undefined): Copy {
@@ -25,7 +26,7 @@ function lineCopy(format: (line: string) => string | undefined): Copy {
     for await (const chunk of createReadStream(path, { start, end: end - 1 })) {
       const lines = (rest + decoder.write(chunk as Buffer)).split('\n');
       rest = lines.pop() ?? '';
-      for (const line of lines) process.stdout.write(format(`${line}\n`) ?? '');
+      await writeOutput(lines.map((line) => format(`${line}\n`) ?? '').join(''));
     }
   };
 }

@@ -1,4 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
+import { writeOutput } from '../../base/print.ts';
 import { ApiError, type KubeClient } from '../../client/types.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { podLogs, TooManyLogsError } from '../../client/logs/pod-logs.ts';
@@ -56,13 +57,6 @@ const signs = { joins: '+', ends: '-', deleted: 'deleted:' } as const;
 
 const nameOf = ({ pod, container }: LogSource): string => `${pod} ${container}`;
 
-/** Writes to stdout. If its buffer is full, waits until it drains (backpressure). */
-const write = (text: string): Promise<void> =>
-  new Promise((resolve) => {
-    if (process.stdout.write(text)) resolve();
-    else process.stdout.once('drain', resolve);
-  });
-
 const note = (text: string): void => void process.stderr.write(`${colors.dim(text)}\n`);
 
 const placeOf = ({ namespace }: PodScope): string =>
@@ -106,7 +100,7 @@ async function show(client: KubeClient, scope: PodScope, flags: PodLogsFlags, si
       .join('');
   for await (const batch of lines) {
     const text = textOf(batch);
-    if (text !== '') await write(text);
+    if (text !== '') await writeOutput(text);
   }
   return hasLogs;
 }
