@@ -1,8 +1,11 @@
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { sleep } from '../base/clock.ts';
+import { TestCa } from '../testing/certificates.ts';
 import { parseJsonLines } from './json-lines.ts';
 import { createKubeClient } from './kube-client.ts';
 import { parseKubeconfig } from './kubeconfig.ts';
@@ -161,6 +164,21 @@ void t.test('parseKubeconfig reads embedded certificates, and names the problem 
   for (const [name, text, message] of cases) test.throws(() => parseKubeconfig(text, 'f'), { message }, name);
   test.ok(new ApiError(404, 'NotFound', 'x') instanceof Error);
   test.end();
+});
+
+void t.test("a kubeconfig's certificate files take effect once both are renewed", async (test) => {
+  const ca = await TestCa.make();
+  const old = await ca.issue('CN=old');
+  const renewed = await ca.issue('CN=renewed');
+  const folder = test.testdir({ 'a.crt': old.cert, 'a.key': old.key });
+  const text = `{current-context: c, contexts: [{name: c, context: {cluster: k, user: u}}],
+    clusters: [{name: k, cluster: {server: "https://127.0.0.1:6443"}}],
+    users: [{name: u, user: {client-certificate: a.crt, client-key: a.key}}]}`;
+  const { current } = parseKubeconfig(text, join(folder, 'config'));
+  writeFileSync(join(folder, 'a.crt'), renewed.cert);
+  test.equal(current?.().cert, old.cert);
+  writeFileSync(join(folder, 'a.key'), renewed.key);
+  test.equal(current?.().cert, renewed.cert);
 });
 
 void t.test('client notices a frozen server, and aborts the requests to that server', async (test) => {

@@ -5,6 +5,9 @@ import { lookupTable } from '../base/lookup-table.ts';
 import { decodeShape, type Decoded } from '../base/json-shape.ts';
 import { JsonSyntaxError } from '../api/codec/json-scanner.ts';
 import { parseYaml } from '../api/codec/yaml.ts';
+import type { ClientPem } from '../base/crypto/client-pem.ts';
+import { checkPair } from '../base/crypto/key-pair.ts';
+import { lastValidContent } from '../base/files/last-valid-content.ts';
 import { mebibyte, readText } from '../base/files/read-text.ts';
 import { execCredential, type ExecSpec } from './exec-credential.ts';
 import { oidcCredential } from './oidc-credential.ts';
@@ -177,6 +180,7 @@ export function connectionOf(
     ca,
     cert,
     key: pem(user['client-key-data'], user['client-key']),
+    ...renewedFilesOf(user, path, ca),
     ...tokenOf(user, path),
     ...impersonationOf(user, failUser),
     ...proxyOf(cluster, failCluster),
@@ -225,6 +229,19 @@ function providerOf(
 function tokenOf({ token, tokenFile }: User, path: string): Pick<ClientConfig, 'token' | 'tokenFile'> {
   if (!tokenFile) return token ? { token } : {};
   return { token: token || readReferenced(tokenFile, path).trim(), tokenFile: resolveFromKubeconfig(tokenFile, path) };
+}
+
+/** As in client-go, a certificate and key in files take effect when they are renewed. */
+function renewedFilesOf(user: User, path: string, ca: string | undefined): Pick<ClientConfig, 'current'> {
+  const { 'client-certificate': certFile, 'client-key': keyFile } = user;
+  if (!certFile || !keyFile || user['client-certificate-data'] || user['client-key-data']) return {};
+  const load = (isReload: boolean): ClientPem => {
+    const pair = { cert: readReferenced(certFile, path), key: readReferenced(keyFile, path) };
+    if (isReload) checkPair(pair.cert, pair.key); // a renewal may have written only one of the files so far
+    return { ca, ...pair };
+  };
+  const files = [certFile, keyFile].map((file) => resolveFromKubeconfig(file, path));
+  return { current: lastValidContent(files, load, () => {}) };
 }
 
 function impersonationOf(user: User, fail: (what: string) => never): Pick<ClientConfig, 'impersonate'> {
