@@ -151,7 +151,7 @@ const cases: readonly Case[] = [
       body: { metadata: { finalizers: Array.from({ length: 700_000 }, () => '-') } },
       contentType: 'application/merge-patch+json',
     },
-    { code: 422, message: /too many errors/ },
+    { code: 422, details: { causes: { length: 1001 } } },
   ],
 ];
 

@@ -1,4 +1,4 @@
-import type { FieldError } from '../meta/field-error.ts';
+import { listedErrorsMax, type FieldError } from '../meta/field-error.ts';
 
 /**
  * The results of checking one value against one schema. `matches` counts the checks that passed: if the value fails all
@@ -11,6 +11,7 @@ export class Findings {
   #known: Set<string> | undefined;
 
   add(error: FieldError): void {
+    if (this.isFull) return;
     const key = JSON.stringify([error.field, error.type, error.detail]);
     this.#known ??= new Set();
     if (!this.#known.has(key)) this.errors.push(error);
@@ -20,6 +21,11 @@ export class Findings {
   merge(other: Findings): void {
     for (const error of other.errors) this.add(error);
     this.matches += other.matches;
+  }
+
+  /** true if there are more errors than a response lists, so that further checks are useless */
+  get isFull(): boolean {
+    return this.errors.length > listedErrorsMax;
   }
 
   get isValid(): boolean {

@@ -1,6 +1,6 @@
 /** Checks a CRD's CEL rules: each must compile, and may use `oldSelf` only where an old value can be found. */
 import { shapeOf } from '../cel/schema-shape.ts';
-import { invalid, type FieldError } from '../meta/field-error.ts';
+import { internal, invalid, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import type { CostCheck } from './rule-cost.ts';
 import { embedded, validations, type ValidationRule } from './schema-props.ts';
@@ -23,7 +23,7 @@ export function checkRules(costs: CostCheck): RuleCheck {
     const shape = shapeOf(schema as never, selfTypeName, isRoot || schema[embedded]);
     if (shape === undefined) {
       const why = 'internal error: failed to retrieve type information for x-kubernetes-validations';
-      return [{ type: 'InternalError', field: at, detail: why }];
+      return [internal(at, why)];
     }
     const rules = compileRules(schema, shape);
     return rules.flatMap((rule) => {

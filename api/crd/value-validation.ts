@@ -6,7 +6,16 @@ import { isObject } from '../../base/json-object.ts';
 import { effectiveFormat, matchesFormat } from '../cel/schema-formats.ts';
 import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
-import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
+import {
+  countingOnlyResult,
+  duplicate,
+  invalid,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+  type FieldError,
+} from '../meta/field-error.ts';
 import { goQuote, goPlain } from '../meta/go-text.ts';
 import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
@@ -29,7 +38,7 @@ export function validateValue(
   if (schema === undefined) return [];
   // Errors on the root are never ignored, because Kubernetes always treats the root as changed.
   const check = root === '' ? checked : ratcheted;
-  return check(value, schema, { path: '', root, old }).errors;
+  return countingOnlyResult(() => check(value, schema, { path: '', root, old }).errors);
 }
 
 interface Place {
@@ -181,6 +190,7 @@ function checkList(list: readonly unknown[], schema: SchemaProps, place: Place, 
   if (items !== undefined) {
     const oldOf = oldItems(place.old, schema);
     for (const [i, item] of list.entries()) {
+      if (findings.isFull) return;
       const at: Place = { ...place, path: `${place.path}[${i}]`, old: oldOf(item) };
       findings.merge(at.old === undefined ? checked(item, items, at) : ratcheted(item, items, at));
     }
@@ -218,6 +228,7 @@ function checkObject(object: Record<string, unknown>, schema: SchemaProps, place
   const properties = schema.properties ?? {};
   const additional = additionalOf(schema);
   for (const key of keys) {
+    if (findings.isFull) return;
     if (Object.hasOwn(properties, key)) continue;
     if (schema.additionalProperties === false) {
       findings.add(invalid(fieldOf(place), key, `${place.path}.${key} in body is a forbidden property`));

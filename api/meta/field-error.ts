@@ -48,48 +48,84 @@ const withoutValue = new Set<FieldErrorType>([
 
 export const omitValue = Symbol('omitValue');
 
-export const required = (field: string, detail = ''): FieldError => ({ type: 'FieldValueRequired', field, detail });
-export const invalid = (field: string, badValue: unknown, detail: string): FieldError => ({
-  type: 'FieldValueInvalid',
-  field,
-  badValue: badValue ?? null,
-  detail,
-});
-export const duplicate = (field: string, badValue: unknown): FieldError => ({
-  type: 'FieldValueDuplicate',
-  field,
-  badValue,
-  detail: '',
-});
-export const notFound = (field: string, badValue: unknown): FieldError => ({
-  type: 'FieldValueNotFound',
-  field,
-  badValue,
-  detail: '',
-});
-export const forbidden = (field: string, detail: string): FieldError => ({
-  type: 'FieldValueForbidden',
-  field,
-  detail,
-});
+/** the most errors that a response lists */
+export const listedErrorsMax = 1000;
+/**
+ * Validation stops after this many errors. A body of 3 MiB can have three million, which take a gigabyte of memory.
+ * The limit also keeps each `errors.push(...more)` far below the size of the stack. It is higher than
+ * `listedErrorsMax`, because an update also builds the errors of the stored object, and then drops them.
+ */
+const builtErrorsMax = 20_000;
+
+class TooManyErrors extends Error {}
+
+/** the errors that the running validation has built; validation is synchronous, so only one runs at a time */
+let running: { readonly built: FieldError[]; readonly max: number } | undefined;
+
+/** Every constructor of a FieldError calls this. So a validator must not build an error before it finds the fault. */
+function counted(error: FieldError): FieldError {
+  if (running !== undefined && running.built.push(error) > running.max) throw new TooManyErrors();
+  return error;
+}
+
+function runWith(limit: typeof running, validate: () => FieldError[]): FieldError[] {
+  const outer = running;
+  running = limit;
+  try {
+    return validate();
+  } finally {
+    running = outer;
+  }
+}
+
+/** Returns the result of `validate`. If it builds more than `max` errors, stops it and returns those. */
+export function withErrorLimit(validate: () => FieldError[], max = builtErrorsMax): FieldError[] {
+  const built: FieldError[] = [];
+  try {
+    return runWith({ built, max }, validate);
+  } catch (error) {
+    if (error instanceof TooManyErrors) return built;
+    throw error;
+  }
+}
+
+/** Counts only the errors that `validate` returns. It is for checks that build and drop errors for a valid object. */
+export const countingOnlyResult = (validate: () => FieldError[]): FieldError[] =>
+  runWith(undefined, validate).map(counted);
+
+export const required = (field: string, detail = ''): FieldError =>
+  counted({ type: 'FieldValueRequired', field, detail });
+export const invalid = (field: string, badValue: unknown, detail: string): FieldError =>
+  counted({ type: 'FieldValueInvalid', field, badValue: badValue ?? null, detail });
+export const duplicate = (field: string, badValue: unknown): FieldError =>
+  counted({ type: 'FieldValueDuplicate', field, badValue, detail: '' });
+export const notFound = (field: string, badValue: unknown): FieldError =>
+  counted({ type: 'FieldValueNotFound', field, badValue, detail: '' });
+export const forbidden = (field: string, detail: string): FieldError =>
+  counted({ type: 'FieldValueForbidden', field, detail });
 /** The message lists `supported` in the given order. */
-export const notSupported = (field: string, badValue: unknown, supported: readonly string[]): FieldError => ({
-  type: 'FieldValueNotSupported',
-  field,
-  badValue,
-  detail: supported.length > 0 ? `supported values: ${supported.map(goQuote).join(', ')}` : '',
-});
-export const tooLong = (field: string, maxBytes: number): FieldError => ({
-  type: 'FieldValueTooLong',
-  field,
-  detail: `may not be more than ${maxBytes} ${maxBytes === 1 ? 'byte' : 'bytes'}`,
-});
-export const tooMany = (field: string, actual: number, max: number): FieldError => ({
-  type: 'FieldValueTooMany',
-  field,
-  badValue: actual,
-  detail: `must have at most ${max} ${max === 1 ? 'item' : 'items'}`,
-});
+export const notSupported = (field: string, badValue: unknown, supported: readonly string[]): FieldError =>
+  counted({
+    type: 'FieldValueNotSupported',
+    field,
+    badValue,
+    detail: supported.length > 0 ? `supported values: ${supported.map(goQuote).join(', ')}` : '',
+  });
+export const internal = (field: string, detail: string): FieldError =>
+  counted({ type: 'InternalError', field, detail });
+export const tooLong = (field: string, maxBytes: number): FieldError =>
+  counted({
+    type: 'FieldValueTooLong',
+    field,
+    detail: `may not be more than ${maxBytes} ${maxBytes === 1 ? 'byte' : 'bytes'}`,
+  });
+export const tooMany = (field: string, actual: number, max: number): FieldError =>
+  counted({
+    type: 'FieldValueTooMany',
+    field,
+    badValue: actual,
+    detail: `must have at most ${max} ${max === 1 ? 'item' : 'items'}`,
+  });
 
 /**
  * Sorts map keys, as Go does.

@@ -2,15 +2,13 @@
  * Status responses with exactly the messages of Kubernetes' apimachinery, because kubectl and controllers parse them.
  */
 import type { Status, StatusCause, StatusDetails } from '../types/meta-v1.ts';
-import { aggregateText, errorBody, type FieldError } from './field-error.ts';
+import { listedErrorsMax, aggregateText, errorBody, type FieldError } from './field-error.ts';
 import { goQuote } from './go-text.ts';
 
 /** the maximum number of unreadable objects that a StorageReadError lists, as in Kubernetes */
 const unreadableCausesMax = 100;
-/** A body of 3 MiB can have a million errors, and listing them all would take over a gigabyte of memory. */
-const invalidCausesMax = 1000;
 
-export const tooManyErrors: FieldError = {
+const tooManyErrors: FieldError = {
   type: 'FieldValueTooMany',
   field: '<nil>',
   detail: 'too many errors, the list is truncated',
@@ -124,7 +122,7 @@ export const newApplyConflict = (causes: StatusCause[], message: string): Status
   new StatusError(409, 'Conflict', message, { causes });
 
 export function newInvalid(of: GroupKind, name: string, all: readonly FieldError[]): StatusError {
-  const errors = all.length > invalidCausesMax ? [...all.slice(0, invalidCausesMax), tooManyErrors] : all;
+  const errors = all.length > listedErrorsMax ? [...all.slice(0, listedErrorsMax), tooManyErrors] : all;
   const causes = errors.map((e) => ({ reason: e.type, message: errorBody(e), field: e.field }));
   const why = errors.length > 0 ? `: ${aggregateText(errors)}` : '';
   return new StatusError(

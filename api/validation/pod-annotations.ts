@@ -74,13 +74,15 @@ function validateMatch(
   what: 'apparmor' | 'seccomp',
 ): FieldError[] {
   if (value === undefined || profile === undefined) return [];
-  const typeDiffers = [forbidden(`${path}.type`, `${what} type in annotation and field must match`)];
+  const typeDiffers = (): FieldError[] => [
+    forbidden(`${path}.type`, `${what} type in annotation and field must match`),
+  ];
   if (profile.type !== 'Localhost') {
     const values = annotated[profile.type] ?? [value];
     const fits = values.includes(value) && !(what === 'apparmor' && value === 'docker/default');
-    return fits ? [] : typeDiffers;
+    return fits ? [] : typeDiffers();
   }
-  if (!value.startsWith(localhost)) return typeDiffers;
+  if (!value.startsWith(localhost)) return typeDiffers();
   if (value.slice(localhost.length) === profile.localhostProfile) return [];
   return [forbidden(`${path}.localhostProfile`, `${what} profile in annotation and field must match`)];
 }

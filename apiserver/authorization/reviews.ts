@@ -17,6 +17,7 @@ import type { Kind } from '../../api/kinds/kind.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { nonResourceRequest, type RequestInfo, resourceRequest } from '../request/request-info.ts';
+import { withErrorLimit } from '../../api/meta/field-error.ts';
 import type { User } from '../../api/meta/user.ts';
 import { authenticated } from '../authentication/authentication-stage.ts';
 import type { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
@@ -84,7 +85,7 @@ const specUser = (spec: SubjectAccessReviewSpec): User => ({
 
 /** Throws if the review is invalid. As in kube-apiserver, the resulting Status has an empty `kind` in its details. */
 function refuseInvalid({ validate }: Kind, object: KubeObject): void {
-  const errors = validate?.(object) ?? [];
+  const errors = withErrorLimit(() => validate?.(object) ?? []);
   if (errors.length > 0) throw newInvalid({ group: 'authorization.k8s.io', kind: '' }, '', errors);
 }
 

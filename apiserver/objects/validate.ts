@@ -1,5 +1,5 @@
-import type { FieldError } from '../../api/meta/field-error.ts';
-import { newInvalid, tooManyErrors } from '../../api/meta/status.ts';
+import { withErrorLimit, type FieldError } from '../../api/meta/field-error.ts';
+import { newInvalid } from '../../api/meta/status.ts';
 import { validateCreate, validateSubresourceUpdate, validateUpdate } from '../../api/kinds/validate.ts';
 import { validateFeatures } from '../../api/kinds/feature-rules.ts';
 import type { Features } from '../../api/schema/features.ts';
@@ -7,20 +7,8 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
 
-type Validation = () => readonly FieldError[];
-
-function errorsOf(validation: Validation): readonly FieldError[] {
-  try {
-    return validation();
-  } catch (error) {
-    // Validators collect errors with `push(...errors)`, which overflows the stack if there are hundreds of thousands.
-    if (error instanceof RangeError && error.message.includes('call stack')) return [tooManyErrors];
-    throw error;
-  }
-}
-
-function refuseIfInvalid(entry: ResourceEntry, object: KubeObject, validation: Validation): void {
-  const errors = errorsOf(validation);
+function refuseIfInvalid(entry: ResourceEntry, object: KubeObject, validate: () => FieldError[]): void {
+  const errors = withErrorLimit(validate);
   if (errors.length === 0) return;
   // Errors use the group and kind of the storage version, e.g. the core group for an Event of events.k8s.io.
   // For a custom object, errors use the `kind` that the client sent, even if it is the wrong kind.

@@ -146,10 +146,9 @@ function validateSource(metric: Partial<MetricSpec>, source: (typeof sources)[nu
 
 function validateMetric(metric: Partial<MetricSpec>, path: string): FieldError[] {
   const { type = '' } = metric;
-  const unknown = notSupported(`${path}.type`, type, types);
   const errors = type === '' ? [required(`${path}.type`, 'must specify a metric source type')] : [];
   const given = sources.filter((source) => metric[source] !== undefined && metric[source] !== null);
-  if (!types.includes(type)) errors.push(unknown);
+  if (!types.includes(type)) errors.push(notSupported(`${path}.type`, type, types));
   const [first] = given;
   if (first !== undefined) errors.push(...validateSource(metric, first, `${path}.${first}`));
   const expected = type.charAt(0).toLowerCase() + type.slice(1);

@@ -1,6 +1,6 @@
 import { age, nameOf, none, orNone, unknown } from '../../columns/cell-text.ts';
 import { conditionOf } from '../../meta/conditions.ts';
-import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, internal, invalid, type FieldError } from '../../meta/field-error.ts';
 import { fieldOr, fieldPaths } from '../../meta/fields.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -34,7 +34,7 @@ function validatePodCidrs(cidrs: readonly string[]): FieldError[] {
   if (cidrs.length > 1 && bad >= 0) {
     const why = `invalid CIDR[${bad}]: <nil> (invalid CIDR address: ${cidrs[bad] ?? ''})`;
     const detail = `invalid PodCIDRs. failed to check with dual stack with error:${why}`;
-    errors.push({ type: 'InternalError', field: at, detail });
+    errors.push(internal(at, detail));
   }
   const families = cidrs.map((cidr) => ipFamily(cidr.split('/')[0] as string));
   if (cidrs.length > 1 && (cidrs.length > 2 || families[0] === families[1])) {

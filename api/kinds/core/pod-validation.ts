@@ -1,6 +1,6 @@
 import { clone } from '../../meta/clone.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
-import { forbidden, invalid, newErrors, type FieldError } from '../../meta/field-error.ts';
+import { forbidden, internal, invalid, newErrors, type FieldError } from '../../meta/field-error.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -234,7 +234,7 @@ function validateIps(
   const first = families.indexOf(undefined);
   if (first >= 0 && families.length > 1) {
     const why = `failed to check for dual stack with error:invalid IP[${first}]: ${ips?.[first]?.ip ?? ''}`;
-    errors.push({ type: 'InternalError', field: path, detail: why });
+    errors.push(internal(path, why));
   }
   if (families.length > 1 && (families.length > 2 || families[0] === families[1])) {
     errors.push(invalid(path, ips, 'may specify no more than one IP for each IP family'));

@@ -17,8 +17,7 @@ function validateAggregation({ aggregationRule }: ClusterRole): FieldError[] {
     const at = `${path}[${index}]`;
     const errors = validateLabelSelector(selector, at);
     // kube-apiserver reports an invalid selector twice: the detailed errors, and this general one
-    const whole = invalid(at, null, 'invalid label selector.');
-    return errors.length === 0 ? [] : [...errors, whole];
+    return errors.length === 0 ? [] : [...errors, invalid(at, null, 'invalid label selector.')];
   });
 }
 
