@@ -28,6 +28,8 @@ const files = (path: (i: number) => string): object => ({
   ],
 });
 const ports = Array.from({ length: 50_000 }, () => ({ containerPort: 80 }));
+const oddValues = { key: 'a', operator: 'In', values: Array.from({ length: 200_000 }, () => '-') };
+const oddTerm = { weight: 1, preference: { matchExpressions: [oddValues] } };
 const dryRun = '/api/v1/namespaces/default/pods?dryRun=All';
 /** a quadratic algorithm would take minutes on these inputs */
 const answerMsMax = 30_000;
@@ -134,6 +136,13 @@ const cases: readonly Case[] = [
     'POST',
     dryRun,
     podWith({ containers: [{ name: 'c', image: 'i', ports }] }),
+    { kind: 'Pod' },
+  ],
+  [
+    'a valid pod with 200,000 warnings',
+    'POST',
+    dryRun,
+    podWith({ affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [oddTerm] } } }),
     { kind: 'Pod' },
   ],
   [

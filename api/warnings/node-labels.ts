@@ -1,5 +1,6 @@
 import type { NodeSelectorTerm } from '../types/core-v1.ts';
 import { isLabelValue } from '../meta/names.ts';
+import { checkWarningsMax } from './path-overlaps.ts';
 
 /** The GA label that replaces each beta label, and the version of Kubernetes that deprecated the beta label. */
 export const betaNodeLabels: ReadonlyMap<string, { readonly stable: string; readonly since: string }> = new Map([
@@ -25,12 +26,15 @@ export function nodeLabelWarning(label: string): string | undefined {
 
 /** With `checkValues`, also warns about invalid label values. Set it for terms whose values are not validated. */
 export function nodeSelectorTermWarnings(term: NodeSelectorTerm, path: string, checkValues: boolean): string[] {
-  return (term.matchExpressions ?? []).flatMap(({ key, values }, i) => {
+  const warnings: string[] = [];
+  const warn = (text: string): unknown => warnings.length < checkWarningsMax && warnings.push(text);
+  for (const [i, { key, values }] of (term.matchExpressions ?? []).entries()) {
     const at = `${path}.matchExpressions[${i}]`;
     const why = nodeLabelWarning(key);
-    const wrong = (checkValues ? (values ?? []) : []).flatMap((value, j) =>
-      isLabelValue(value).map((message) => `${at}.values[${j}]: ${value} is invalid, ${message}`),
-    );
-    return [...(why === undefined ? [] : [`${at}.key: ${key} is ${why}`]), ...wrong];
-  });
+    if (why !== undefined) warn(`${at}.key: ${key} is ${why}`);
+    for (const [j, value] of (checkValues ? (values ?? []) : []).entries()) {
+      for (const message of isLabelValue(value)) warn(`${at}.values[${j}]: ${value} is invalid, ${message}`);
+    }
+  }
+  return warnings;
 }

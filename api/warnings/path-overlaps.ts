@@ -3,10 +3,10 @@ import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 
 /**
- * The maximum number of warnings about pairs of conflicting paths or ports. A pod can have millions of such pairs.
+ * The maximum number of warnings from one check. A pod can have millions, such as for pairs of conflicting paths.
  * A response carries at most this many warnings anyway (apiserver/transport/http-reply.ts).
  */
-export const pairWarningsMax = 256;
+export const checkWarningsMax = 256;
 
 interface Place {
   readonly path: string;
@@ -73,7 +73,7 @@ function pathsOfProjection(projection: VolumeProjection): Place[] {
 }
 
 export function pathOverlapWarnings(volumes: readonly Volume[] | undefined): string[] {
-  let left = pairWarningsMax;
+  let left = checkWarningsMax;
   return (volumes ?? []).flatMap((volume) => {
     const warningsFor = (what: string, volumePaths: readonly Place[]): string[] => {
       const found = overlaps(volumePaths, left);

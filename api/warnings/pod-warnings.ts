@@ -16,7 +16,7 @@ import type {
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { claimSpecWarnings, deprecatedVolumes, fractionWarning } from './claim-warnings.ts';
 import { nodeLabelWarning, nodeSelectorTermWarnings } from './node-labels.ts';
-import { pairWarningsMax, pathOverlapWarnings } from './path-overlaps.ts';
+import { checkWarningsMax, pathOverlapWarnings } from './path-overlaps.ts';
 import { simulationWarnings } from './simulation-warnings.ts';
 
 const oldAnnotations: Readonly<Record<string, string>> = {
@@ -159,7 +159,7 @@ function portPairWarnings(ports: readonly PlacedPort[]): string[] {
     for (const index of others) {
       const [other, where] = ports[index]!;
       warnings.push(`${at}: ${portPairWarning(port, other)} port definition with ${where}`);
-      if (warnings.length === pairWarningsMax) return warnings;
+      if (warnings.length === checkWarningsMax) return warnings;
     }
     for (const slot of noted) addToGroup(slots, slot, i);
   }

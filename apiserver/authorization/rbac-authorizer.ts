@@ -54,9 +54,9 @@ export class RbacAuthorizer implements Authorizer {
 
   /** Returns all rules for the user in a namespace, including cluster-wide ones. */
   async rulesFor(user: User, namespace: string): Promise<PolicyRule[]> {
-    const rules: PolicyRule[] = [];
-    for await (const grant of this.#grants(user, namespace, [])) rules.push(...grant.rules);
-    return rules;
+    const lists: (readonly PolicyRule[])[] = [];
+    for await (const grant of this.#grants(user, namespace, [])) lists.push(grant.rules);
+    return lists.flat();
   }
 
   async *#grants(user: User, namespace: string, problems: string[]): AsyncGenerator<Grant> {
