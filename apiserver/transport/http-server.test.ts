@@ -3,23 +3,18 @@ import type { IncomingMessage } from 'node:http';
 import { connect as connectHttp2, type ClientHttp2Stream } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
 import { connect as connectTls } from 'node:tls';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { HttpServer } from './http-server.ts';
+import type { HttpServer } from './http-server.ts';
+import { serve } from './testing/serve.ts';
 
 const shortTimeoutMs = 300;
 
 /** Starts a server that appends the length of each request body to `bodies`. */
-async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=kube-apiserver'),
-    authorities: [ca.cert],
-    log: silentLog,
+function startServer(t: Test, ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
+  return serve(t, ca, {
     ...(bodyTimeoutMs !== undefined && { bodyTimeoutMs }),
     handle: async (ctx) => {
       bodies.push(ctx.body.length);
@@ -30,19 +25,15 @@ async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number)
       const body = ctx.info.path === '/large' ? 'x'.repeat(8 * 1024 * 1024) : '';
       ctx.reply.send(ctx.clientCertificate === undefined ? 401 : 200, 'text/plain', body);
     },
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
   });
-  await server.listen();
-  return server;
 }
 
 void t.test('HttpServer', async (t) => {
   const ca = await TestCa.make();
   const bodies: number[] = [];
-  const patient = await startServer(ca, bodies);
-  const impatient = await startServer(ca, [], shortTimeoutMs);
+  const patient = await startServer(t, ca, bodies);
+  const impatient = await startServer(t, ca, [], shortTimeoutMs);
   const identity = await ca.issue('CN=jane');
-  t.teardown(() => Promise.all([patient.close(0), impatient.close(0)]));
   const tls = (pair?: KeyPair): object => ({ ca: ca.cert, ...pair });
 
   const http1 = (pair: KeyPair | undefined, bodyLength: number, sent: number, { port } = patient): Promise<string> =>
@@ -162,20 +153,12 @@ void t.test('HttpServer', async (t) => {
 void t.test('HttpServer aborts a request’s signal when the request ends', async (t) => {
   const ca = await TestCa.make();
   const signals: AbortSignal[] = [];
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=kube-apiserver'),
-    authorities: [ca.cert],
-    log: silentLog,
+  const server = await serve(t, ca, {
     handle: async (ctx) => {
       signals.push(ctx.signal);
       ctx.reply.send(200, 'text/plain', '');
     },
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
   });
-  await server.listen();
-  t.teardown(() => server.close(0));
   const session = connectHttp2(`https://127.0.0.1:${server.port}`, { ca: ca.cert });
   t.teardown(() => session.destroy());
   const stream = session.request({ ':path': '/x', authorization: 'Bearer x' });

@@ -4,36 +4,16 @@ import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
-import t, { type Test } from 'tap';
+import t from 'tap';
 import { sleep } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { fakeContext } from '../testing/fake-context.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { HttpServer, type HttpServerOptions } from './http-server.ts';
+import { serve } from './testing/serve.ts';
 import { requestDeadline } from '../request/request-deadline.ts';
 import type { ReplyStream } from '../request/reply.ts';
 import { http1Client, http2Client } from './testing/raw-calls.ts';
-
-async function serve(
-  t: Test,
-  ca: TestCa,
-  own: Pick<HttpServerOptions, 'handle' | 'goawayChance'>,
-): Promise<HttpServer> {
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=localhost'),
-    authorities: [ca.cert],
-    log: silentLog,
-    ...own,
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
-  });
-  await server.listen();
-  t.teardown(() => server.close(0));
-  return server;
-}
 
 void t.test('requestDeadline fails slow requests with 504, except watches', async (t) => {
   const stage = requestDeadline(30);
@@ -125,20 +105,12 @@ void t.test('a stopping server fails /readyz, but serves requests during its shu
 
 void t.test('a stopping server ends watches and ignores later writes to them, but lets lists finish', async (t) => {
   const ca = await TestCa.make();
-  const tls = await ca.issue('CN=localhost');
   const cases = [http1Client, http2Client].flatMap((clientOf) => [true, false].map((watch) => ({ clientOf, watch })));
   for (const { clientOf, watch } of cases) {
     let stream: ReplyStream | undefined;
-    const server = new HttpServer({
-      host: '127.0.0.1',
-      port: 0,
-      tls,
-      authorities: [],
-      log: silentLog,
+    const server = await serve(t, ca, {
       handle: async ({ reply }) => void (stream = reply.stream(200, 'text/plain')),
-      refuse: () => {},
     });
-    await server.listen();
     const client = clientOf(server.port, { ca: ca.cert });
     const { request, answer } = client.begin('GET', `/api/v1/pods?watch=${watch}`, {});
     request.end();

@@ -1,11 +1,11 @@
 /** The server times out slow clients, and does not read large bodies from unauthenticated clients. */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import t from 'tap';
-import { silentLog } from '../../base/log.ts';
+import t, { type Test } from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { HttpServer } from './http-server.ts';
+import type { HttpServer } from './http-server.ts';
+import { serve } from './testing/serve.ts';
 import { http1Client, http2Client } from './testing/raw-calls.ts';
 
 const limitMs = 300;
@@ -20,13 +20,8 @@ class Seen {
   readonly names: (string | undefined)[] = [];
 }
 
-async function startServer(ca: TestCa, { bodies, names }: Seen, limits: object = {}): Promise<HttpServer> {
-  const server = new HttpServer({
-    host: '127.0.0.1',
-    port: 0,
-    tls: await ca.issue('CN=kube-apiserver'),
-    authorities: [ca.cert],
-    log: silentLog,
+function startServer(t: Test, ca: TestCa, { bodies, names }: Seen, limits: object = {}): Promise<HttpServer> {
+  return serve(t, ca, {
     ...limits,
     knows: async (ctx) => {
       ctx.identified = Promise.resolve({ name: 'jane', groups: [] });
@@ -37,19 +32,15 @@ async function startServer(ca: TestCa, { bodies, names }: Seen, limits: object =
       names.push((await identified)?.name);
       reply.send(headers.authorization === 'Bearer good' ? 200 : 401, 'text/plain', '');
     },
-    refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
   });
-  await server.listen();
-  return server;
 }
 
 void t.test('slow clients', async (t) => {
   const ca = await TestCa.make();
   const { bodies, names } = new Seen();
-  const server = await startServer(ca, new Seen(), { headersTimeoutMs: limitMs, idleTimeoutMs: limitMs });
+  const server = await startServer(t, ca, new Seen(), { headersTimeoutMs: limitMs, idleTimeoutMs: limitMs });
   // a second server with the default timeouts, because on a busy machine valid requests can hit the short timeouts
-  const patient = await startServer(ca, { bodies, names });
-  t.teardown(() => Promise.all([server.close(0), patient.close(0)]));
+  const patient = await startServer(t, ca, { bodies, names });
   const tls = (protocol: string, { port } = server): Socket =>
     connectTls({ port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: [protocol] });
 
@@ -106,8 +97,7 @@ void t.test('slow clients', async (t) => {
 
 void t.test('if all incomplete bodies together exceed the limit, the largest lose their connections', async (t) => {
   const ca = await TestCa.make();
-  const server = await startServer(ca, new Seen(), { heldBytesMax: 500_000, bodyTimeoutMs: 3_600_000 });
-  t.teardown(() => server.close(0));
+  const server = await startServer(t, ca, new Seen(), { heldBytesMax: 500_000, bodyTimeoutMs: 3_600_000 });
   const upload = (bytes: number) =>
     [http1Client, http2Client].map((connect) => {
       const exchange = connect(server.port, { ca: ca.cert, token: 'good' }).begin('POST', '/', {});
@@ -125,7 +115,7 @@ void t.test('if all incomplete bodies together exceed the limit, the largest los
 
 void t.test('a client that ignores the reset of a refused request may send the rest of its body', async (t) => {
   const ca = await TestCa.make();
-  const server = await startServer(ca, new Seen());
+  const server = await startServer(t, ca, new Seen());
   const socket = connectTls({ port: server.port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: ['h2'] });
   t.teardown(() => {
     socket.destroy();

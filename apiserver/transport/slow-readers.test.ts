@@ -8,12 +8,12 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import t from 'tap';
 import { MemoryEtcd } from '../testing/memory-etcd.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import type { ReplyStream } from '../request/reply.ts';
-import { HttpServer } from './http-server.ts';
+import type { HttpServer } from './http-server.ts';
+import { serve } from './testing/serve.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const limitMs = 600;
@@ -47,14 +47,8 @@ void t.test('clients that read nothing', async (t) => {
       if (stream.pendingBytes > unreadBytesMax) await stream.drained();
     }
   };
-  const tls = await ca.issue('CN=kube-apiserver');
-  const start = async (takingTimeoutMs: number): Promise<HttpServer> => {
-    const server = new HttpServer({
-      host: '127.0.0.1',
-      port: 0,
-      tls,
-      authorities: [ca.cert],
-      log: silentLog,
+  const start = (takingTimeoutMs: number): Promise<HttpServer> =>
+    serve(t, ca, {
       takingTimeoutMs,
       handle: async ({ info, reply }) => {
         asked.add(info.path);
@@ -64,12 +58,7 @@ void t.test('clients that read nothing', async (t) => {
         await reply.taken;
         open.delete(info.path);
       },
-      refuse: (ctx) => ctx.reply.send(400, 'text/plain', 'refused'),
     });
-    await server.listen();
-    t.teardown(() => server.close(0));
-    return server;
-  };
   const server = await start(limitMs);
 
   const silent = (protocol: string, bytes: Buffer): TLSSocket => {
