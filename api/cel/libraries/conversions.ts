@@ -34,6 +34,7 @@ import {
   type CelValue,
 } from '../values.ts';
 import { traversal } from './costs.ts';
+import { stringSize } from './strings.ts';
 
 /** The smallest double that is too large for an int. */
 const intLimit = 2 ** 63;
@@ -99,19 +100,12 @@ const bytesToString = (bytes: Uint8Array): string => {
   }
 };
 
-/** Counts code points, not UTF-16 units. */
-const stringSize = (text: string): bigint => {
-  let size = 0n;
-  for (const _ of text) size++;
-  return size;
-};
-
 const floorDivide = (a: bigint, b: bigint): bigint => a / b - (a % b < 0n ? 1n : 0n);
 
 const sizeFunctions = (['size(TYPE): int', 'TYPE.size(): int'] as const).flatMap((pattern) =>
   (
     [
-      ['string', (value: CelValue) => stringSize(value as string)],
+      ['string', (value: CelValue) => BigInt(stringSize(value as string))],
       ['bytes', (value: CelValue) => BigInt((value as Uint8Array).length)],
       ['list<A>', (value: CelValue) => BigInt((value as CelList).size)],
       ['map<A, B>', (value: CelValue) => BigInt((value as CelMap).size)],

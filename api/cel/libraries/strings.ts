@@ -11,41 +11,45 @@ const at = (value: CelValue): number => Number(value);
 
 const outOfRange = (index: number): EvaluationError => new EvaluationError(`index out of range: ${index}`);
 
+/** CEL counts code points, and JavaScript UTF-16 units. They differ only from this offset on. */
+const firstPairOf = (text: string): number => /[\ud800-\udbff]/.exec(text)?.index ?? text.length;
+const unitsAt = (text: string, offset: number): number => (text.codePointAt(offset)! > 0xffff ? 2 : 1);
+
+/** Returns the number of code points. */
+export const stringSize = (text: string): number => {
+  let size = firstPairOf(text);
+  for (let offset = size; offset < text.length; offset += unitsAt(text, offset)) size++;
+  return size;
+};
+
+/** Returns the UTF-16 offset of a code point. It is above the text's length if `index` is above the text's size. */
+const offsetOf = (text: string, index: number): number => {
+  if (index < 0) throw outOfRange(index);
+  let offset = firstPairOf(text.slice(0, index));
+  for (let point = offset; point < index && offset <= text.length; point++) offset += unitsAt(text, offset);
+  return offset;
+};
+
+const indexAt = (text: string, offset: number): bigint => BigInt(offset < 0 ? -1 : stringSize(text.slice(0, offset)));
+
+const indexOf = (text: string, wanted: string, from = 0): bigint =>
+  indexAt(text, text.indexOf(wanted, offsetOf(text, from)));
+
+const lastIndexOf = (text: string, wanted: string, from?: number): bigint => {
+  if (from === undefined) return indexAt(text, text.lastIndexOf(wanted));
+  const offset = offsetOf(text, from);
+  return wanted !== '' && offset >= text.length ? -1n : indexAt(text, text.lastIndexOf(wanted, offset));
+};
+
+const checkedOffsetOf = (text: string, index: number): number => {
+  const offset = offsetOf(text, index);
+  if (offset > text.length) throw outOfRange(index);
+  return offset;
+};
+
 const charAt = (text: string, index: number): string => {
-  const points = Array.from(text);
-  if (index < 0 || index > points.length) throw outOfRange(index);
-  return points[index] ?? '';
-};
-
-const startsAt = (points: readonly string[], wanted: readonly string[], index: number): boolean =>
-  wanted.every((point, offset) => points[index + offset] === point);
-
-const indexOf = (text: string, wanted: string, offset = 0): bigint => {
-  if (offset < 0) throw outOfRange(offset);
-  const points = Array.from(text);
-  if (wanted === '') return BigInt(Math.min(offset, points.length));
-  const parts = Array.from(wanted);
-  for (let index = offset; index + parts.length <= points.length; index++) {
-    if (startsAt(points, parts, index)) return BigInt(index);
-  }
-  return -1n;
-};
-
-const lastIndexOf = (text: string, wanted: string, offset?: number): bigint => {
-  const points = Array.from(text);
-  const parts = Array.from(wanted);
-  if (wanted === '' && offset === undefined) return BigInt(points.length);
-  const from = offset ?? points.length - 1;
-  if (from < 0) {
-    if (offset === undefined) return -1n;
-    throw outOfRange(from);
-  }
-  if (wanted === '') return BigInt(Math.min(from, points.length));
-  if (from >= points.length) return -1n;
-  for (let index = Math.min(from, points.length - parts.length); index >= 0; index--) {
-    if (startsAt(points, parts, index)) return BigInt(index);
-  }
-  return -1n;
+  const offset = checkedOffsetOf(text, index);
+  return text.slice(offset, offset + unitsAt(text, offset));
 };
 
 const replace = (text: string, old: string, by: string, limit: number): string => {
@@ -69,13 +73,10 @@ const split = (text: string, separator: string, limit: number): CelList => {
 };
 
 const substring = (text: string, start: number, end?: number): string => {
-  const points = Array.from(text);
   if (end !== undefined && start > end) {
     throw new EvaluationError(`invalid substring range. start: ${start}, end: ${end}`);
   }
-  if (start < 0 || start > points.length) throw outOfRange(start);
-  if (end !== undefined && (end < 0 || end > points.length)) throw outOfRange(end);
-  return points.slice(start, end).join('');
+  return text.slice(checkedOffsetOf(text, start), end === undefined ? undefined : checkedOffsetOf(text, end));
 };
 
 const join = (list: CelList, separator: string): string => {
