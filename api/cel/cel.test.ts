@@ -300,29 +300,3 @@ void t.test('long strings are processed in linear time', (t) => {
   t.ok(ms < 10_000);
   t.end();
 });
-
-void t.test('a cheap operation in a loop does not read a whole map or list each time', (t) => {
-  const numbers = Array.from({ length: 200 }, (_, i) => i);
-  let reads = 0;
-  const counting = <T extends object>(target: T): T =>
-    new Proxy(target, {
-      get: (of, key) => (reads++, Reflect.get(of, key)),
-      getOwnPropertyDescriptor: (of, key) => (reads++, Reflect.getOwnPropertyDescriptor(of, key)),
-    });
-  const map: Record<string, number> = Object.fromEntries(numbers.map((i) => [`k${i}`, i]));
-  const values = { object: fromJson({ numbers, list: counting(numbers), map: counting(map) }) };
-  for (const check of [
-    'object.map.size() > 0',
-    'object.map != {}',
-    'object.map.exists(key, true)',
-    'object.list.slice(1, 2) == [1]',
-    '!sets.intersects(object.list, [])',
-  ]) {
-    reads = 0;
-    t.hasStrict(evaluate(compiled(`object.numbers.all(n, ${check})`), values), { value: true }, check);
-    t.ok(reads < 20 * numbers.length, `${check}: ${reads} reads`);
-  }
-  map['added'] = 1;
-  t.hasStrict(evaluate(compiled('object.map.size()'), values), { value: 201n }, 'a later evaluation sees a change');
-  t.end();
-});

@@ -40,7 +40,7 @@ export function forgetListedKeys(): void {
   listedKeys = undefined;
 }
 
-function keysOf(object: Json): readonly string[] {
+export function keysOf(object: Json): readonly string[] {
   const keys = listedKeys?.get(object) ?? Object.keys(object);
   if (keys.length >= listedKeysMin) (listedKeys ??= new WeakMap()).set(object, keys);
   return keys;

@@ -5,7 +5,7 @@ import { isObject } from '../../base/json-object.ts';
 import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import { canonicalJson, deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';
-import { fromJson, JsonMap, type Json } from './json-values.ts';
+import { fromJson, JsonMap, keysOf, type Json } from './json-values.ts';
 import { matchesFormat } from './schema-formats.ts';
 import {
   fieldNamed,
@@ -173,7 +173,7 @@ class SchemaObject extends CelMap {
     this.json = json;
   }
   get size(): number {
-    return Object.keys(this.json).length;
+    return keysOf(this.json).length;
   }
   find(key: CelValue): CelValue | undefined {
     const field = typeof key === 'string' ? fieldNamed(this.#shape, key) : undefined;

@@ -1,3 +1,4 @@
+import { EvaluationError } from './errors.ts';
 import {
   boolType,
   bytesType,
@@ -69,7 +70,7 @@ export abstract class CelList {
 
   /** returns this list followed by another */
   concat(other: CelList): CelList {
-    return new ArrayList([...this.values(), ...other.values()]);
+    return new JoinedList(this, other);
   }
 
   /** compares lists that have their own equality rules: those of the list types `set` and `map` */
@@ -80,7 +81,33 @@ export abstract class CelList {
   }
 }
 
-/** Lists may share a backing array. If a list spans the whole array, `concat` appends to it without copying. */
+/** `+` and `flatten` cost almost nothing, so without this limit they could build lists that exhaust the memory. */
+const listSizeMax = 10_000_000;
+
+export function checkedListSize(size: number): number {
+  if (size > listSizeMax) throw new EvaluationError(`list size exceeds maximum allowed (${listSizeMax})`);
+  return size;
+}
+
+/** A view of two lists. As in cel-go, `+` takes constant time, because it costs one unit. */
+class JoinedList extends CelList {
+  readonly #first: CelList;
+  readonly #second: CelList;
+  readonly size: number;
+
+  constructor(first: CelList, second: CelList) {
+    super();
+    this.#first = first;
+    this.#second = second;
+    this.size = checkedListSize(first.size + second.size);
+  }
+
+  get(index: number): CelValue {
+    return index < this.#first.size ? this.#first.get(index) : this.#second.get(index - this.#first.size);
+  }
+}
+
+/** Lists may share a backing array, so that `map` and `filter` append each element without copying the others. */
 export class ArrayList extends CelList {
   readonly #backing: CelValue[];
   readonly size: number;
@@ -97,10 +124,9 @@ export class ArrayList extends CelList {
 
   override concat(other: CelList): CelList {
     if (other.size === 0) return this;
-    const owned = this.#backing.length === this.size && this.size > 0;
-    const backing = owned ? this.#backing : this.#backing.slice(0, this.size);
-    const { size } = other;
-    for (let index = 0; index < size; index++) backing.push(other.get(index));
+    const backing = this.size === 0 ? [] : this.#backing;
+    if (other.size > 1 || backing.length > this.size) return super.concat(other);
+    backing.push(other.get(0));
     return new ArrayList(backing);
   }
 }

@@ -9,7 +9,17 @@ import { planCall } from './dispatch.ts';
 import type { Environment } from '../environment.ts';
 import { EvaluationError, noSuchKey, noSuchOverload } from '../errors.ts';
 import { Frame } from './frame.ts';
-import { constantPlan, partOf, extendPath, pathPlan, type Plan, type Step } from './plan.ts';
+import {
+  attempt,
+  constantPlan,
+  partOf,
+  extendPath,
+  invariantPlan,
+  noSlot,
+  pathPlan,
+  type Plan,
+  type Step,
+} from './plan.ts';
 import { compilePattern } from '../regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
 import { isOptional } from '../types.ts';
@@ -52,7 +62,12 @@ const planMembership = (item: Plan, list: Plan): Plan | undefined => {
 class Planner {
   readonly #checked: Checked;
   readonly #env: Environment;
+  /** an inner loop has higher slots than the loops around it */
   #slotCount = 0;
+  /** the first slot of the innermost loop around the current node */
+  #loopSlot = noSlot;
+  /** the highest slot that the current node reads */
+  #highestRead = noSlot;
 
   constructor(checked: Checked, env: Environment) {
     this.#checked = checked;
@@ -60,6 +75,15 @@ class Planner {
   }
 
   plan(expr: Expr, scope: Scope): Plan {
+    const before = this.#highestRead;
+    this.#highestRead = noSlot;
+    const plan = this.#node(expr, scope);
+    const slot = this.#highestRead;
+    this.#highestRead = Math.max(before, slot);
+    return slot < this.#loopSlot && plan.constant === undefined ? invariantPlan(plan, slot) : plan;
+  }
+
+  #node(expr: Expr, scope: Scope): Plan {
     switch (expr.kind) {
       case 'literal':
         return constantPlan(expr.value);
@@ -85,6 +109,7 @@ class Planner {
     if ('typeValue' in name) return constantPlan(name.typeValue);
     const slot = scope.get(name.variable);
     if (slot !== undefined) {
+      this.#highestRead = slot;
       return pathPlan((frame) => {
         const value = frame.slots[slot]!;
         if (value instanceof EvaluationError) throw value;
@@ -173,8 +198,7 @@ class Planner {
     const parts = elements.map(({ value, optional }) => ({ plan: this.plan(value, scope), optional }));
     if (parts.every(({ plan, optional }) => plan.constant !== undefined && !optional)) {
       const values = parts.map(({ plan }) => plan.constant!);
-      // All runs share this list. The extra element in its backing array forces an append to copy the array instead of
-      // extending it in place.
+      // All runs share this list. The extra element in its backing array keeps `+` from extending it in place.
       return constantPlan(new ArrayList([...values, null], values.length));
     }
     const steps = parts.map(({ plan, optional }) => ({ step: plan.step, optional }));
@@ -241,32 +265,26 @@ class Planner {
     if (expr.iterVar2 !== undefined) loopScope.set(expr.iterVar2, second);
     const range = this.plan(expr.range, scope).step;
     const init = this.plan(expr.accuInit, scope).step;
+    const outerLoopSlot = this.#loopSlot;
+    this.#loopSlot = accu;
     const condition = this.plan(expr.condition, loopScope).step;
     const step = this.plan(expr.step, loopScope).step;
+    this.#loopSlot = outerLoopSlot;
     const result = this.plan(expr.result, accuScope).step;
     const pairs = expr.iterVar2 !== undefined;
     return (frame) => {
       const source = range(frame);
-      frame.slots[accu] = attempt(init, frame);
+      frame.write(accu, attempt(init, frame));
       for (const [key, value] of elementsOf(source, pairs)) {
-        frame.slots[first] = key;
-        frame.slots[second] = value;
+        frame.write(first, key);
+        frame.write(second, value);
         if (condition(frame) === false) break;
-        frame.slots[accu] = attempt(step, frame);
+        frame.write(accu, attempt(step, frame));
       }
       return result(frame);
     };
   }
 }
-
-const attempt = (step: Step, frame: Frame): CelValue | EvaluationError => {
-  try {
-    return step(frame);
-  } catch (error) {
-    if (error instanceof EvaluationError) return error;
-    throw error;
-  }
-};
 
 /**
  * `&&` and `||`. If either operand decides the result (false for `&&`, true for `||`), errors of the other are ignored.

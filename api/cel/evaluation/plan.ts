@@ -1,3 +1,4 @@
+import { EvaluationError } from '../errors.ts';
 import type { Frame } from './frame.ts';
 import { CelOptional, type CelValue } from '../values.ts';
 
@@ -52,4 +53,37 @@ export const extendPath = (
     return found;
   };
   return pathPlan(path, start.endCost ?? 1);
+};
+
+export const attempt = (step: Step, frame: Frame): CelValue | EvaluationError => {
+  try {
+    return step(frame);
+  } catch (error) {
+    if (error instanceof EvaluationError) return error;
+    throw error;
+  }
+};
+
+export const noSlot = -1;
+
+/**
+ * Optimizes a node in a loop that does not read the loop's variables, such as `self.a == self.b`. It runs only once
+ * until `slot`, its innermost variable, changes, but each use is charged. CEL charges one unit for many operations that
+ * take linear time, so a loop could otherwise block the server for minutes within the cost limit.
+ */
+export const invariantPlan = (plan: Plan, slot: number): Plan => {
+  const run = partOf(plan);
+  const once: Step = (frame) => {
+    const slotWrites = slot === noSlot ? 0 : frame.slotWrites[slot]!;
+    let known = frame.remembered.get(run);
+    if (known?.slotWrites === slotWrites) frame.spend(known.cost);
+    else {
+      const costBefore = frame.cost;
+      known = { outcome: attempt(run, frame), cost: frame.cost - costBefore, slotWrites };
+      frame.remembered.set(run, known);
+    }
+    if (known.outcome instanceof EvaluationError) throw known.outcome;
+    return known.outcome;
+  };
+  return plan.endCost === undefined ? { step: once } : pathPlan(once, plan.endCost);
 };

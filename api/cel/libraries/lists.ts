@@ -2,7 +2,16 @@ import { checkedDuration, checkedInt, checkedUint } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
 import { celEqual } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
-import { ArrayList, CelDuration, CelList, CelOptional, CelUint, mapKey, type CelValue } from '../values.ts';
+import {
+  ArrayList,
+  CelDuration,
+  CelList,
+  CelOptional,
+  CelUint,
+  checkedListSize,
+  mapKey,
+  type CelValue,
+} from '../values.ts';
 import { compareValues } from './operators.ts';
 import { comparisons, newList, resultList, whole } from './costs.ts';
 
@@ -66,7 +75,7 @@ const flatten = (values: CelList, depth: bigint, flat: CelValue[] = []): CelValu
   if (depth < 0n) throw new EvaluationError('level must be non-negative');
   for (const value of values.values()) {
     if (value instanceof CelList && depth > 0n) flatten(value, depth - 1n, flat);
-    else flat.push(value);
+    else checkedListSize(flat.push(value));
   }
   return flat;
 };
