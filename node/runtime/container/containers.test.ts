@@ -10,6 +10,8 @@ import { Containers } from './containers.ts';
 import { Sandboxes } from '../pod/sandboxes.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
 
+const startError = '{"level":"error","msg":"no such program"}';
+
 void t.test('a container does not count as running if its start cannot be recorded', async (t) => {
   const folder = t.testdir();
   const parts = { folder, clock: systemClock, sandboxes: { records: new Map() }, commands: { remove: async () => {} } };
@@ -53,7 +55,7 @@ void t.test('a restart clears a container only if its record is absent or damage
 });
 
 void t.test('the runtime restarts although it cannot save what it finds, as on a full disk', async (t) => {
-  const folder = t.testdir({ containers: { a: { seen: '', exit: '1' } }, sandboxes: { b: {} } });
+  const folder = t.testdir({ containers: { a: { exit: '1', 'runtime.log': startError } }, sandboxes: { b: {} } });
   await saveRecord(join(folder, 'containers', 'a'), { id: 'a', state: containerState.running });
   await saveRecord(join(folder, 'sandboxes', 'b'), { id: 'b', state: sandboxState.ready, own: ['ipc'], ip: '' });
   const partsIn = (name: string) => ({
@@ -91,7 +93,7 @@ async function leftContainer(t: Test, state: number, files: Record<string, strin
     folder,
     clock: systemClock,
     sandboxes: { records: new Map() },
-    commands: { remove: async () => {} },
+    commands: { remove: async () => {}, mayHaveStarted: () => false },
     cgroups: { oomKills: () => 0, removeEmpty: async () => {} },
     onEnd: () => {},
   };
@@ -120,6 +122,28 @@ void t.test('a container that a killed runtime never launched has not failed', a
   }
 });
 
+void t.test('a start that a power cut interrupts is lost if the program may have run, and else undone', async (t) => {
+  const { open, makePipes } = await leftContainer(t, containerState.running);
+  makePipes();
+  t.equal((await open()).get('a').state, containerState.created);
+  const commands = { remove: async () => {}, mayHaveStarted: () => true };
+  t.hasStrict((await open({ commands })).get('a'), { state: containerState.exited, exitCode: 137, reason: 'Unknown' });
+});
+
+void t.test('a container that exited before a power cut is never reported as running', async (t) => {
+  const { open, makePipes } = await leftContainer(t, containerState.running, { pid: '2147483647', exit: '0' });
+  makePipes();
+  t.hasStrict((await open()).get('a'), { state: containerState.exited, exitCode: 0 });
+});
+
+void t.test('an OOM kill is remembered if the runtime is killed while it removes the cgroup', async (t) => {
+  const { open, makePipes } = await leftContainer(t, containerState.running, { pid: '2147483647', exit: '137' });
+  makePipes();
+  const cgroups = { oomKills: () => 1, removeEmpty: () => Promise.reject(new Error('killed')) };
+  await t.rejects(open({ cgroups }), /killed/);
+  t.equal((await open()).get('a').reason, 'OOMKilled');
+});
+
 void t.test('a restarted runtime adopts a container that is still starting', async (t) => {
   const { open, supervise } = await leftContainer(t, containerState.running);
   await supervise('sleep 0.3; echo $$ >pid; exit 3');
@@ -129,8 +153,7 @@ void t.test('a restarted runtime adopts a container that is still starting', asy
 });
 
 void t.test('a restarted runtime reports why a start has failed, and ends the supervisor', async (t) => {
-  const files = { 'runtime.log': '{"level":"error","msg":"no such program"}' };
-  const { open, supervise } = await leftContainer(t, containerState.running, files);
+  const { open, supervise } = await leftContainer(t, containerState.running, { 'runtime.log': startError });
   const supervisor = await supervise('exit 1');
   t.hasStrict((await open()).get('a'), { reason: 'StartError', message: 'no such program' });
   await eventually('the supervisor has exited', () => supervisor.exitCode !== null);

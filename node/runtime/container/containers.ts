@@ -27,7 +27,7 @@ import type { ExecRequest } from './exec-process.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
-import { interruptedStartFailure, SupervisedProcess, wasLaunched } from './supervised-process.ts';
+import { hasStarted, isAbandoned, lostEnding, startErrorIn, SupervisedProcess } from './supervised-process.ts';
 import type { Ending, SupervisedOptions } from './supervised-process.ts';
 import { makeTraversable } from '../passable-folder.ts';
 import { heldLimits, limitBundle, writeBundle, type BundleFacts } from './write-bundle.ts';
@@ -95,10 +95,8 @@ export class Containers {
     const containers = new Containers(options);
     const { records, unfinished } = await loadRecords(options.folder);
     for (const id of unfinished) await containers.#clear(id);
-    for (const record of records as ContainerRecord[]) {
-      containers.records.set(record.id, record);
-      await containers.#takeOver(record);
-    }
+    for (const record of records as ContainerRecord[]) containers.records.set(record.id, record);
+    await Promise.all([...containers.records.values()].map((record) => containers.#takeOver(record)));
     return containers;
   }
 
@@ -291,19 +289,21 @@ export class Containers {
   async #ended(record: ContainerRecord, { code, atMs, isLost }: Ending): Promise<void> {
     const { cgroups, clock, commands, log, onEnd } = this.#options;
     const isOutOfMemory = cgroups.oomKills(record.cgroupsPath) > 0 && code !== 0;
+    const reason = isOutOfMemory ? 'OOMKilled' : isLost ? 'Unknown' : undefined;
+    const exit = {
+      state: containerState.exited,
+      exitCode: code,
+      finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, an unknown exit time defaults to now
+      ...(reason && { reason }),
+    };
+    // save first, because the clean-up deletes the evidence of an OOM kill and of an interrupted start
+    await this.#saveExit({ ...record, ...exit });
     await commands.remove(record.id).catch((error: unknown) => {
       log.warn({ err: error, container: record.id }, 'cannot clean up after an exited container');
     });
     this.#running.delete(record.id);
     await cgroups.removeEmpty(record.cgroupsPath);
-    const reason = isOutOfMemory ? 'OOMKilled' : isLost ? 'Unknown' : undefined;
-    Object.assign(record, {
-      state: containerState.exited,
-      exitCode: code,
-      finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, an unknown exit time defaults to now
-      ...(reason && { reason }),
-    });
-    await this.#saveExit(record);
+    Object.assign(record, exit);
     onEnd(record);
   }
 
@@ -318,19 +318,23 @@ export class Containers {
   async #takeOver(record: ContainerRecord): Promise<void> {
     if (record.state !== containerState.running) return;
     const folder = this.folderOf(record.id);
-    if (!(await wasLaunched(folder))) {
+    const { commands, clock } = this.#options;
+    if (await hasStarted(folder)) {
+      const hasEnded = isAbandoned(folder);
+      this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
+      // never report it as running: the kubelet would stop it, and restart it even if it had succeeded
+      if (hasEnded) await this.#running.get(record.id)?.ended;
+      return;
+    }
+    const message = await startErrorIn(folder);
+    if (message !== undefined) {
+      markStartError(record, message, clock.nowMs());
+      await this.#saveExit(record);
+      await commands.remove(record.id);
+    } else if (isAbandoned(folder) && !commands.mayHaveStarted(record.id)) {
       // its program has not run, so the kubelet may start it even if the pod's restartPolicy is Never
       Object.assign(record, { state: containerState.created, startedAtMs: 0 });
-      return;
-    }
-    const message = await interruptedStartFailure(folder);
-    if (message === undefined) {
-      this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
-      return;
-    }
-    await this.#options.commands.remove(record.id);
-    markStartError(record, message, this.#options.clock.nowMs());
-    await this.#saveExit(record);
+    } else await this.#ended(record, lostEnding);
   }
 
   #writeBundle(

@@ -58,7 +58,8 @@ export interface StartOptions extends SupervisedOptions {
 
 export type OutputListener = (stream: OutputName, chunk: Buffer) => Promise<void> | void;
 
-const killedCode = 137;
+export const lostEnding: Ending = { code: 137, isLost: true };
+
 const pollMs = 200;
 /** How long a restarted runtime waits for a container that is still starting. The whole node waits meanwhile. */
 const interruptedStartMsMax = 10_000;
@@ -96,12 +97,11 @@ export class SupervisedProcess {
     const command = hasTerminal ? withTerminal(options.command, 'tty') : options.command;
     const argv = ['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command];
     const supervisor = Number((await runProgram(argv, { cwd: folder })).split('\n').at(-1));
-    const failure = await startFailure(folder, () => processStateOf(supervisor) === 'gone');
-    if (failure !== undefined) throw new Error(failure);
-    return new SupervisedProcess(await numberIn(join(folder, 'pid')), options);
+    if (await untilStarted(folder, () => processStateOf(supervisor) === 'gone')) return this.resume(options);
+    throw new Error((await startErrorIn(folder)) ?? 'the container did not start');
   }
 
-  /** Adopts a process that an earlier runtime started. */
+  /** Follows a container that has started, perhaps under an earlier runtime. */
   static async resume(options: SupervisedOptions): Promise<SupervisedProcess> {
     return new SupervisedProcess(await numberIn(join(options.folder, 'pid')), options);
   }
@@ -175,35 +175,35 @@ export class SupervisedProcess {
   }
 }
 
-/** Waits for a container to start. Resolves with the reason if it fails, and then lets the supervisor exit. */
-async function startFailure(folder: string, isLost: () => boolean): Promise<string | undefined> {
+/** Waits for a container's PID. If the start ends without one, lets the supervisor exit and resolves with false. */
+async function untilStarted(folder: string, isOver: () => boolean): Promise<boolean> {
   // a supervisor that is killed or finds the disk full leaves neither file
-  const lost = new AbortController();
-  const cancel = systemClock.every(pollMs, () => isLost() && lost.abort());
-  await waitForFile(folder, ['pid', 'exit'], lost.signal).finally(cancel);
-  if (existsSync(join(folder, 'pid'))) return undefined;
-  markSeen(folder);
-  return (await loggedError(join(folder, 'runtime.log'))) ?? 'the container did not start';
+  const over = new AbortController();
+  const cancel = systemClock.every(pollMs, () => isOver() && over.abort());
+  await waitForFile(folder, ['pid', 'exit'], over.signal).finally(cancel);
+  if (existsSync(join(folder, 'pid'))) return true;
+  if (existsSync(join(folder, 'seen'))) markSeen(folder);
+  return false;
 }
 
-/** False if no supervisor was started in this folder, so the container's program cannot have run. */
-export const wasLaunched = async (folder: string): Promise<boolean> =>
-  (await stat(join(folder, 'seen')).catch(undefinedIfMissing)) !== undefined;
-
-/** Waits for a start that an earlier runtime has begun. Resolves with the reason if the container does not start. */
-export async function interruptedStartFailure(folder: string): Promise<string | undefined> {
-  if (existsSync(join(folder, 'pid'))) return undefined;
+/** Waits for a start that an earlier runtime has begun. Resolves with true if the container has got a PID. */
+export function hasStarted(folder: string): Promise<boolean> {
   const deadlineMs = systemClock.monotonicMs() + interruptedStartMsMax;
-  return startFailure(folder, () => !hasSupervisor(folder) || systemClock.monotonicMs() > deadlineMs);
+  return untilStarted(folder, () => isAbandoned(folder) || systemClock.monotonicMs() > deadlineMs);
 }
 
-/** A pipe without a reader cannot be opened for writing, and only the supervisor reads `seen`. */
-function hasSupervisor(folder: string): boolean {
+export const startErrorIn = (folder: string): Promise<string | undefined> => loggedError(join(folder, 'runtime.log'));
+
+/**
+ * True if neither the supervisor nor the OCI runtime runs. Both hold `stdout` open for reading, and a pipe without a
+ * reader cannot be opened for writing.
+ */
+export function isAbandoned(folder: string): boolean {
   try {
-    closeSync(openSync(join(folder, 'seen'), O_WRONLY | O_NONBLOCK));
-    return true;
+    closeSync(openSync(join(folder, 'stdout'), O_WRONLY | O_NONBLOCK));
+    return false;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ENXIO';
+    return ['ENXIO', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '');
   }
 }
 
@@ -225,7 +225,7 @@ async function endingIn(folder: string): Promise<Ending> {
   } catch (error) {
     undefinedUnlessShortage(error);
   }
-  return { code: killedCode, isLost: true };
+  return lostEnding;
 }
 
 /** Lets the supervisor exit. Does not block if it is already gone. */

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -47,12 +48,14 @@ const supportsIdMappedMounts = (path: string): Promise<boolean> =>
 /** Runs the commands of runc or crun. All containers use the same state folder (`--root`). */
 export class OciCommands {
   readonly runtime: OciRuntime;
+  readonly #stateFolder: string;
   readonly #options: readonly string[];
   #supportsIdMappedMounts: Promise<boolean> | undefined;
 
   /** `hasCgroups` is false if this process may not create cgroups. */
   constructor(runtime: OciRuntime, stateFolder: string, hasCgroups = true) {
     this.runtime = runtime;
+    this.#stateFolder = stateFolder;
     const cgroups =
       runtime.name === 'crun'
         ? [`--cgroup-manager=${hasCgroups ? 'cgroupfs' : 'disabled'}`]
@@ -74,6 +77,14 @@ export class OciCommands {
   foreground(folder: string, id: string): string[] {
     const keep = this.runtime.name === 'runc' ? ['--keep'] : [];
     return this.line(logIn(folder), 'run', '--no-new-keyring', ...keep, '--pid-file', 'pid', '--bundle', folder, id);
+  }
+
+  /**
+   * False if an interrupted `run` cannot have started the container's program. The PID file proves nothing, because it
+   * is written after the start. Before the start, runc saves its state, and crun creates the folder for it.
+   */
+  mayHaveStarted(id: string): boolean {
+    return existsSync(join(this.#stateFolder, id, this.runtime.name === 'runc' ? 'state.json' : ''));
   }
 
   /** Starts a container in the background, without stdio. Its PID is then in the bundle's `pid` file. */
