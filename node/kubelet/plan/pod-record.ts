@@ -97,6 +97,8 @@ export interface PodRecord {
   readonly podResources: Map<string, ResourceRequirements>;
   /** the last version of the pod whose resources the node has granted; undefined before its admission */
   allocated?: Pod;
+  /** the last granted version whose memory limits were also above the usage. Cgroups get only its resources */
+  checked?: Pod;
   /** set if the runtime has refused to resize a container */
   resizeFailure?: ResizePending & Retry;
   /** why a requested resize has not been applied yet */

@@ -118,13 +118,6 @@ export function allocatedPod(pod: Pod, allocated?: Pod): Pod {
   return withResourcesOf({ ...pod, spec: { ...spec, resources } }, containers);
 }
 
-/**
- * Returns the pod with the resources for a container's start. A start also sets the memory limit of the pod's cgroup,
- * so the resources in the status stay while a new limit is below the usage.
- */
-export const podToStart = ({ pod, allocated, resizePending }: PodRecord): Pod | undefined =>
-  pod && allocatedPod(pod, resizePending?.reason === 'Error' ? undefined : allocated);
-
 export function requestsMore(pod: Pod, before: Pod): boolean {
   const wanted = podRequests(pod);
   const held = podRequests(before);

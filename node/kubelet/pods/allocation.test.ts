@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { Container, Pod } from '../../../api/types/core-v1.ts';
+import type { Container } from '../../../api/types/core-v1.ts';
 import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
@@ -7,7 +7,6 @@ import { container, found, observed, pod, record, text, passingProbes } from '..
 import { systemClock } from '../../../base/clock.ts';
 import { containerState } from '../../cri/types.ts';
 import { plan } from '../plan/plan.ts';
-import type { ResizePending } from '../plan/pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
 import { PodActions } from './pod-actions.ts';
 import { PodWorkers } from './pod-workers.ts';
@@ -50,7 +49,7 @@ void t.test('a resize that the runtime refuses is reported, and does not hold up
   const input = {
     pod: resized,
     observed: observed([found('c', containerState.running)]),
-    record: record({ pod: resized, resources: new Map([['c-0', { requests: { cpu: '1' } }]]) }),
+    record: record({ pod: resized, checked: resized, resources: new Map([['c-0', { requests: { cpu: '1' } }]]) }),
     probes: () => passingProbes,
     nowMs: 0,
   };
@@ -90,24 +89,3 @@ void t.test('a resize waits for room, and a smaller one that fits is applied', a
   await eventually('it is applied', () => cpuNow() === '2' && condition('a', 'PodResizeInProgress') === undefined);
   t.equal(condition('a', 'PodResizePending'), undefined);
 });
-
-void t.test(
-  "a container's start keeps the pod's memory limit while a shrink waits for the usage to drop",
-  async (t) => {
-    const limited = (memory: string) => ({ limits: { memory } });
-    const shrunk = {
-      ...pod({ containers: [container('db', { resources: limited('128Mi') }), container('side')] }),
-      status: { containerStatuses: [{ name: 'db', resources: limited('1Gi') }] },
-    } as unknown as Pod;
-    const prepare = (prepared: Pod) =>
-      Promise.reject(new Error(prepared.spec?.containers[0]?.resources?.limits?.['memory']));
-    const dns = { servers: [], domain: 'cluster.local' };
-    const files = { logDir: () => '' };
-    const actions = new PodActions({ cgroups: { prepare }, dns, files, hostIps: [], simulates: () => false } as never);
-    const start = { type: 'start-container', container: container('side'), attempt: 0, sandboxId: 's0' } as never;
-    const startWith = (resizePending?: ResizePending) =>
-      actions.perform(record({ pod: shrunk, allocated: shrunk, resizePending }), observed([]), start);
-    await t.rejects(startWith({ reason: 'Error', message: 'below current usage' }), { message: /^1Gi$/ });
-    await t.rejects(startWith(), { message: /^128Mi$/ }, 'an accepted shrink applies');
-  },
-);

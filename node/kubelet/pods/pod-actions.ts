@@ -28,7 +28,7 @@ import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
 import { forgetContainer, sandboxLost, type PodRecord } from '../plan/pod-record.ts';
-import { noteResources, podToStart, resizeFailed } from '../plan/resize.ts';
+import { allocatedPod, noteResources, resizeFailed } from '../plan/resize.ts';
 import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
 import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
@@ -262,7 +262,7 @@ export class PodActions {
 
   async #createSandbox(record: PodRecord, observed: ObservedPod, attempt: number): Promise<void> {
     const { cri, clock } = this.#options;
-    const { pod } = record;
+    const pod = record.pod && allocatedPod(record.pod, record.checked);
     if (pod === undefined) return;
     const event = this.#eventsOf(pod);
     if (observed.sandboxes.length > 0) {
@@ -283,7 +283,7 @@ export class PodActions {
 
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
     const { clock, hostIps, restartDelayMsMax } = this.#options;
-    const pod = podToStart(record);
+    const pod = record.pod && allocatedPod(record.pod, record.checked);
     const { signal } = record.termination;
     if (pod === undefined || signal.aborted) return;
     const { attempt, sandboxId, round, exitedMs } = action;
@@ -326,7 +326,7 @@ export class PodActions {
 
   async #resize(record: PodRecord, { id, container }: Resize): Promise<void> {
     const { cri, machineMemory, cgroups } = this.#options;
-    const pod = record.allocated ?? record.pod;
+    const pod = record.checked;
     if (pod === undefined) return;
     // the kernel may refuse to lower the pod's limit until the container's is lowered, so `prepare` runs again below
     await cgroups?.prepare(pod);

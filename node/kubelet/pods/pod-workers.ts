@@ -262,6 +262,7 @@ export class PodWorkers {
     if (pending === undefined) record.allocated = pod; // before any await, so that no other pod takes the same room
     if (!isResizing) record.resizeFailure = undefined;
     record.resizePending = pending ?? (isResizing ? await memoryInUse(input, observed, cri) : undefined);
+    if (record.resizePending === undefined) record.checked = pod;
     record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? elapsedMs(clock));
   }
 
@@ -272,6 +273,7 @@ export class PodWorkers {
     const refusal = ranBefore ? undefined : this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
     record.allocated = allocatedPod(pod);
+    record.checked = record.allocated;
     if (refusal === undefined) return;
     record.failure ??= { reason: refusal.reason, message: `Pod was rejected: ${refusal.message}` };
     this.#options.recorder.event(pods, pod, 'Warning', refusal.reason, refusal.message);
