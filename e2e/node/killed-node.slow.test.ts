@@ -82,7 +82,7 @@ function check(t: Test, pod: Pod, runs: readonly string[], lostPower: boolean): 
     if (before && countMax === 1) faults.push(`${name} was restarted`);
     if ([before, state?.terminated].some((end) => end?.reason === 'StartError')) faults.push(`${name} could not start`);
   }
-  t.strictSame(faults, [], pod.metadata?.name, { runs, status: pod.status });
+  t.strictSame(faults, [], pod.metadata?.name ?? '', { runs, status: pod.status });
 }
 
 /** True if the pod has finished, or runs regular containers other than those of `lost`. */
@@ -124,7 +124,7 @@ void t.test(`kills of a node (KUORUM_SEED=${seed})`, { skip: ociMissing() ?? fal
           await sleep(random.below(300));
           await Cluster.open(cluster.dataDir).kill('node-1', kill === 'kubelet');
         }
-        if (lostPower) lost = (await api.list('default')).items;
+        if (lostPower) lost = (await api.list()).items;
         await cluster.run('start', 'node-1');
       }
       for (const name of podNames) {
@@ -133,7 +133,7 @@ void t.test(`kills of a node (KUORUM_SEED=${seed})`, { skip: ociMissing() ?? fal
         check(t, await api.get(name, 'default'), runsOf(name), lostPower);
       }
       await Promise.all(podNames.map((name) => api.delete(name, 'default')));
-      await eventually('the pods are gone', async () => (await api.list('default')).items.length === 0);
+      await eventually('the pods are gone', async () => (await api.list()).items.length === 0);
     });
   }
 });

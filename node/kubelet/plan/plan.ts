@@ -251,7 +251,7 @@ function isOver(input: PlanInput, round: number): boolean {
 
 const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };
 
-/** A new sandbox runs the init containers again. `restartPolicy: Never` forbids that, unless a container overrides it. */
+/** A new sandbox runs the init containers again. The policy Never forbids that, unless a container overrides it. */
 const mayStartOver = ({ spec }: Pod): boolean =>
   spec?.restartPolicy !== 'Never' ||
   mayRestartAllContainers(spec) ||

@@ -70,7 +70,11 @@ async function limitsAfterResizes(seed: number): Promise<number[]> {
   const workers = new PodWorkers({ ...options, actions: new PodActions(options as never) } as never);
   workers.start();
   workers.set(stored);
-  await eventually('the last shrink applies', () => limits.includes(600 + sideBytes)).finally(() => workers.stop());
+  try {
+    await eventually('the last shrink applies', () => limits.includes(600 + sideBytes));
+  } finally {
+    await workers.stop();
+  }
   return limits;
 }
 

@@ -356,10 +356,7 @@ export class PodActions {
     }, uid);
   }
 
-  /**
-   * Stops a container in the background. If it is already stopping, this has an effect only if the new deadline is
-   * earlier.
-   */
+  /** Stops a container in the background. If it is already stopping, only an earlier deadline has an effect. */
   stopInBackground(record: PodRecord, action: StopAction): void {
     const { clock } = this.#options;
     const { id, graceMs, why, replaced } = action;
