@@ -52,14 +52,7 @@ export function hasPath(set: FieldSet, path: readonly PathElement[]): boolean {
 
 /** Creates a set from paths: `setOf(['f:spec'], ['f:metadata', 'f:labels'])` */
 export function setOf(...paths: readonly (readonly PathElement[])[]): FieldSet {
-  let set: FieldSet = emptySet;
-  for (const path of paths) {
-    set = union(
-      set,
-      path.reduceRight<FieldSet>((below, element) => ({ [element]: below }), leaf),
-    );
-  }
-  return set;
+  return unionOfAll(paths.map((path) => path.reduceRight<FieldSet>((below, element) => ({ [element]: below }), leaf)));
 }
 
 /** Creates a node with the children `below`. Undefined if it is not a member and has no children. */
@@ -125,6 +118,13 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   }
   for (const element in b) if (element !== self && !Object.hasOwn(a, element)) result[element] = b[element] as FieldSet;
   return result;
+}
+
+/** Joins halves, because adding one set after the other would copy the growing result each time. */
+export function unionOfAll(sets: readonly FieldSet[]): FieldSet {
+  if (sets.length < 2) return sets[0] ?? emptySet;
+  const half = sets.length >> 1;
+  return union(unionOfAll(sets.slice(0, half)), unionOfAll(sets.slice(half)));
 }
 
 /** Returns the node's children, without its "." entry. */

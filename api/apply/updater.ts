@@ -3,6 +3,7 @@
  * over the fields that it changes. An apply owns the fields of its configuration, and removes fields that it no longer
  * lists, unless another manager owns them.
  */
+import { addToGroup } from '../../base/grouped.ts';
 import { compareObjects, type Comparison } from './compare.ts';
 import { ApplyConflict, conflictsOf } from './conflicts.ts';
 import {
@@ -12,6 +13,7 @@ import {
   isEmptySet,
   recursiveDifference,
   union,
+  unionOfAll,
   type FieldSet,
 } from './field-set.ts';
 import type { ManagerId, VersionedSet } from './managed.ts';
@@ -166,10 +168,8 @@ function prune(pruning: Pruning, merged: Json, last: VersionedSet | undefined): 
 }
 
 function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cutVersion: string): Json {
-  const byVersion = new Map<string, FieldSet>([[cutVersion, emptySet]]);
-  for (const { set, apiVersion } of managers.values()) {
-    byVersion.set(apiVersion, union(byVersion.get(apiVersion) ?? emptySet, set));
-  }
+  const byVersion = new Map<string, FieldSet[]>([[cutVersion, []]]);
+  for (const { set, apiVersion } of managers.values()) addToGroup(byVersion, apiVersion, set);
   let whole = merged;
   let pruned = cut;
   for (const [version, owned] of byVersion) {
@@ -179,7 +179,7 @@ function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cut
     pruned = versions.convert(pruned, version);
     const all = withNamedFields(fieldsOfObject(whole, schema), schema);
     const left = withNamedFields(fieldsOfObject(pruned, schema), schema);
-    pruned = removeFields(whole, difference(all, union(left, withNamedFields(owned, schema))), schema);
+    pruned = removeFields(whole, difference(all, union(left, withNamedFields(unionOfAll(owned), schema))), schema);
   }
   return pruned;
 }
