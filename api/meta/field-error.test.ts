@@ -7,6 +7,7 @@ import { randomValue } from '../kinds/testing/random-value.ts';
 import { validateCreate, validateStatusUpdate, validateUpdate } from '../kinds/validate.ts';
 import { typeNode } from '../schema/schema.ts';
 import { withErrorLimit, type FieldError } from './field-error.ts';
+import { newInvalid } from './status.ts';
 
 /** True if the limit stops `validate`. */
 function isStopped(validate: () => FieldError[], max: number): boolean {
@@ -50,4 +51,13 @@ void t.test('a schema drops errors without counting them, and stops once a respo
   const three = { items: { required: ['x', 'y', 'z'] } };
   t.equal(validateValue(list, three).length, 1001);
   t.ok(isStopped(() => validateValue(list, three), 1000));
+});
+
+void t.test('a response stays small if each error repeats a long list', async (t) => {
+  const scopes = Array.from({ length: 5000 }, (_, i) => `scope${i}`);
+  const gvk = gvkOf('ResourceQuota');
+  const quota = completeObject(gvk, { spec: { scopes } });
+  const response = JSON.stringify(newInvalid(gvk, 'x', validateCreate(gvk, quota)));
+  t.ok(response.length < 3_000_000, `${response.length} characters`);
+  t.match(response, 'the list is truncated');
 });

@@ -1,5 +1,6 @@
 /** Field validation errors, with the messages of Kubernetes' field package. */
 import { isObject } from '../../base/json-object.ts';
+import { memoized } from '../../base/memoized.ts';
 import { roundedIfLarge } from './large-integer.ts';
 import { goJson, goQuote } from './go-text.ts';
 
@@ -145,10 +146,14 @@ function valueText(value: unknown): string {
   return typeof value === 'bigint' ? String(value) : goJson(withSortedMaps(value));
 }
 
+const showsValue = ({ type, badValue }: FieldError): boolean =>
+  !withoutValue.has(type) && badValue !== undefined && badValue !== omitValue;
+
 /** The message without the field: `Invalid value: -1: must be greater than or equal to 0` */
 export function errorBody(error: FieldError): string {
-  const showsValue = !withoutValue.has(error.type) && error.badValue !== undefined && error.badValue !== omitValue;
-  const head = showsValue ? `${typeMessages[error.type]}: ${valueText(error.badValue)}` : typeMessages[error.type];
+  const head = showsValue(error)
+    ? `${typeMessages[error.type]}: ${valueText(error.badValue)}`
+    : typeMessages[error.type];
   return error.detail === '' ? head : `${head}: ${error.detail}`;
 }
 
@@ -157,8 +162,14 @@ export const errorText = (error: FieldError): string => `${error.field}: ${error
 /** Returns the errors that are not in `known`. Use it to find the errors that an update has introduced. */
 export function newErrors(errors: FieldError[], known: readonly FieldError[]): FieldError[] {
   if (known.length === 0) return errors;
-  const texts = new Set(known.map(errorText));
-  return errors.filter((error) => !texts.has(errorText(error)));
+  // Thousands of errors can show the same long list, so a number stands in for each value's text.
+  let count = 0;
+  const numberOfText = memoized(Infinity, (_text: string) => count++);
+  const numberOf = memoized(Infinity, (value: unknown) => numberOfText(valueText(value)));
+  const idOf = (error: FieldError): string =>
+    errorText(showsValue(error) ? { ...error, badValue: numberOf(error.badValue) } : error);
+  const ids = new Set(known.map(idOf));
+  return errors.filter((error) => !ids.has(idOf(error)));
 }
 
 /** Returns a single message as it is, or `[a, b]` for several, without duplicates (Kubernetes' NewAggregate). */

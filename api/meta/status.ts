@@ -7,6 +7,8 @@ import { goQuote } from './go-text.ts';
 
 /** the maximum number of unreadable objects that a StorageReadError lists, as in Kubernetes */
 const unreadableCausesMax = 100;
+/** Each error can repeat a large value, so the list of errors also ends after this many characters. */
+const listedLengthMax = 1024 * 1024;
 
 const tooManyErrors: FieldError = {
   type: 'FieldValueTooMany',
@@ -121,8 +123,17 @@ export const newConflict = (
 export const newApplyConflict = (causes: StatusCause[], message: string): StatusError =>
   new StatusError(409, 'Conflict', message, { causes });
 
+function truncated(errors: readonly FieldError[]): readonly FieldError[] {
+  let length = 0;
+  for (const [i, error] of errors.entries()) {
+    if (i === listedErrorsMax || length > listedLengthMax) return [...errors.slice(0, i), tooManyErrors];
+    length += error.field.length + errorBody(error).length;
+  }
+  return errors;
+}
+
 export function newInvalid(of: GroupKind, name: string, all: readonly FieldError[]): StatusError {
-  const errors = all.length > listedErrorsMax ? [...all.slice(0, listedErrorsMax), tooManyErrors] : all;
+  const errors = truncated(all);
   const causes = errors.map((e) => ({ reason: e.type, message: errorBody(e), field: e.field }));
   const why = errors.length > 0 ? `: ${aggregateText(errors)}` : '';
   return new StatusError(
