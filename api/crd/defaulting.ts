@@ -1,4 +1,5 @@
 import { isObject } from '../../base/json-object.ts';
+import { memoizedByObject } from '../../base/memoized.ts';
 import { clone, setOwn } from '../meta/clone.ts';
 import { additionalOf, itemsOf, propertyOf, type SchemaProps } from './schema-props.ts';
 
@@ -18,9 +19,14 @@ export function applySchemaDefaults(value: unknown, schema: SchemaProps | undefi
   } else if (isObject(value)) defaultFields(value, schema);
 }
 
+const propertiesWithDefault = memoizedByObject(({ properties }: SchemaProps) =>
+  Object.entries(properties ?? {}).filter(
+    ([, property]) => property.default !== undefined && property.default !== null,
+  ),
+);
+
 function defaultFields(object: Record<string, unknown>, schema: SchemaProps): void {
-  for (const [key, property] of Object.entries(schema.properties ?? {})) {
-    if (property.default === undefined || property.default === null) continue;
+  for (const [key, property] of propertiesWithDefault(schema)) {
     if (!Object.hasOwn(object, key) || isNullWithDefault(object[key], property))
       setOwn(object, key, clone(property.default));
   }

@@ -1,4 +1,5 @@
 /** Validates CustomResourceDefinitions and reports the same errors as Kubernetes' apiextensions server. */
+import { memoized } from '../../base/memoized.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
@@ -112,7 +113,15 @@ const goVersions = (versions: readonly Version[]): object[] | null =>
     : versions.map(({ name, served, storage }) => ({ Name: name, Served: served, Storage: storage }));
 
 function validateVersions({ spec: { versions } }: Definition, old: Definition | undefined): FieldError[] {
-  const errors = versions.flatMap((version, i) => validateVersion(version, i, versions, old));
+  const differs = memoized(Infinity, (field: keyof Version) => !isShared(versions, field));
+  const errors = each(versions, 'spec.versions', (version, path) => [
+    ...joinedMessages(`${path}.name`, version.name, isDns1035Label(version.name)),
+    ...validateDeprecation(version, path),
+    ...(differs('schema') ? validateVersionSchema(version, `${path}.schema`, versions, old) : []),
+    ...(differs('subresources') ? validateSubresources(version.subresources, `${path}.subresources`) : []),
+    ...(differs('additionalPrinterColumns') ? validateColumns(version, path) : []),
+    ...(differs('selectableFields') ? validateSelectable(version, path, old) : []),
+  ]);
   const names = versions.map(({ name }) => name);
   if (new Set(names).size < names.length) {
     errors.push(invalid('spec.versions', goVersions(versions), 'must contain unique version names'));
@@ -123,24 +132,6 @@ function validateVersions({ spec: { versions } }: Definition, old: Definition | 
   }
   const [first = ''] = names;
   if (first !== '') errors.push(...joinedMessages('spec.version', first, isDns1035Label(first)));
-  return errors;
-}
-
-function validateVersion(
-  version: Version,
-  i: number,
-  versions: readonly Version[],
-  old: Definition | undefined,
-): FieldError[] {
-  const path = `spec.versions[${i}]`;
-  const errors = joinedMessages(`${path}.name`, version.name, isDns1035Label(version.name));
-  errors.push(...validateDeprecation(version, path));
-  if (!isShared(versions, 'schema')) errors.push(...validateVersionSchema(version, `${path}.schema`, versions, old));
-  if (!isShared(versions, 'subresources')) {
-    errors.push(...validateSubresources(version.subresources, `${path}.subresources`));
-  }
-  if (!isShared(versions, 'additionalPrinterColumns')) errors.push(...validateColumns(version, path));
-  if (!isShared(versions, 'selectableFields')) errors.push(...validateSelectable(version, path, old));
   return errors;
 }
 

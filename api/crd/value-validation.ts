@@ -3,6 +3,7 @@
  * because ratcheting (ignoring errors in unchanged parts) needs the old value at every level.
  */
 import { isObject } from '../../base/json-object.ts';
+import { memoizedByObject } from '../../base/memoized.ts';
 import { effectiveFormat, matchesFormat } from '../cel/schema-formats.ts';
 import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
@@ -206,13 +207,21 @@ function checkList(list: readonly unknown[], schema: SchemaProps, place: Place, 
   findings.matches += 2;
 }
 
+const asSet = memoizedByObject((values: readonly unknown[]) => new Set(values));
+
 function checkEnum(value: unknown, schema: SchemaProps, place: Place, findings: Findings): void {
   const allowed = schema.enum ?? [];
   findings.matches++;
-  if (allowed.length === 0 || allowed.some((candidate) => candidate !== null && deepEqual(candidate, value))) return;
+  if (allowed.length === 0 || (value !== null && asSet(allowed).has(value))) return;
+  if (value !== null && typeof value === 'object' && allowed.some((candidate) => deepEqual(candidate, value))) return;
   const names = allowed.map((candidate) => (typeof candidate === 'string' ? goPlain(candidate) : exactJson(candidate)));
   findings.add(notSupported(fieldOf(place), value, names));
 }
+
+/** Errors have the order of the schema's properties. A small object must not take a pass over all of them. */
+const positionsOf = memoizedByObject(
+  ({ properties }: SchemaProps) => new Map(Object.keys(properties ?? {}).map((key, i) => [key, i])),
+);
 
 function checkObject(object: Record<string, unknown>, schema: SchemaProps, place: Place, findings: Findings): void {
   findings.matches++;
@@ -236,9 +245,9 @@ function checkObject(object: Record<string, unknown>, schema: SchemaProps, place
       findings.merge(checkField(object[key], additional, schema, `${place.path}.${key}`, key, place));
     }
   }
-  for (const [key, property] of Object.entries(properties)) {
-    if (!Object.hasOwn(object, key)) continue;
-    findings.merge(checkField(object[key], property, schema, childPath(place.path, key), key, place));
+  const positions = positionsOf(schema);
+  for (const key of keys.filter((key) => positions.has(key)).sort((a, b) => positions.get(a)! - positions.get(b)!)) {
+    findings.merge(checkField(object[key], properties[key]!, schema, childPath(place.path, key), key, place));
   }
   for (const key of schema.required ?? []) {
     if (!Object.hasOwn(object, key)) findings.add(required(fieldOf({ ...place, path: `${place.path}.${key}` })));

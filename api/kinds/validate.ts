@@ -24,10 +24,9 @@ const withAnyFinalizers = new Set(
 
 function validateNewFinalizers({ group }: GroupVersionKind, { metadata }: KubeObject, old?: KubeObject): FieldError[] {
   if (withAnyFinalizers.has(group)) return [];
+  const before = new Set(old?.metadata?.finalizers);
   return (metadata?.finalizers ?? []).flatMap((finalizer, i) =>
-    old?.metadata?.finalizers?.includes(finalizer)
-      ? []
-      : validateFinalizerDomain(finalizer, `metadata.finalizers[${i}]`),
+    before.has(finalizer) ? [] : validateFinalizerDomain(finalizer, `metadata.finalizers[${i}]`),
   );
 }
 

@@ -18,8 +18,8 @@ export const ipFamily = (text: string): 'IPv4' | 'IPv6' | undefined =>
 const leadingZero = (text: string): boolean => /(?:^|\.)0[0-9]/.test(text);
 
 /** `unchanged` holds the old object's values. They are accepted even if today's stricter rules would refuse them. */
-export function validateIp(text: string, path: string, unchanged: readonly string[] = []): FieldError[] {
-  if (unchanged.includes(text)) return [];
+export function validateIp(text: string, path: string, unchanged?: ReadonlySet<string>): FieldError[] {
+  if (unchanged?.has(text)) return [];
   const ip = parseIp(text);
   if (ip === undefined) {
     return [invalid(path, text, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')];
@@ -38,8 +38,8 @@ export function validateCanonicalIp(text: string, path: string): FieldError[] {
   return [invalid(path, text, `must be in canonical form ("${formatIp(ip)}")`)];
 }
 
-export function validateCidr(text: string, path: string, unchanged: readonly string[] = []): FieldError[] {
-  if (unchanged.includes(text)) return [];
+export function validateCidr(text: string, path: string, unchanged?: ReadonlySet<string>): FieldError[] {
+  if (unchanged?.has(text)) return [];
   const parsed = parseCidr(text);
   if (parsed === undefined) {
     return [invalid(path, text, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')];

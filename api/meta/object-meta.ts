@@ -76,8 +76,10 @@ export const validateFinalizerDomain = (finalizer: string, path: string): FieldE
     ? [invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')]
     : [];
 
-export const addedFinalizers = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>
-  [...new Set(meta?.finalizers)].filter((finalizer) => !old?.finalizers?.includes(finalizer)).sort();
+export function addedFinalizers(meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] {
+  const before = new Set(old?.finalizers);
+  return [...new Set(meta?.finalizers)].filter((finalizer) => !before.has(finalizer)).sort();
+}
 
 /** Returns the finalizer warnings for a custom resource. `old` is absent on create. */
 export const finalizerWarnings = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>

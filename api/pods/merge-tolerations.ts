@@ -1,3 +1,4 @@
+import { grouped } from '../../base/grouped.ts';
 import { semanticEqual } from '../meta/deep-equal.ts';
 import type { Toleration } from '../types/core-v1.ts';
 
@@ -16,14 +17,19 @@ function covers(a: Toleration, b: Toleration): boolean {
   return isEqualOperator(a.operator) && b.operator === 'Equal' && (a.value ?? '') === (b.value ?? '');
 }
 
+const groupOf = ({ key, operator, value }: Toleration): string =>
+  JSON.stringify([key || '', operator === 'Exists' ? null : (value ?? '')]);
+
 /** Joins the lists and drops tolerations that others cover. Keeps the first of any duplicates. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
   const all = [...first, ...second];
-  const merged: Toleration[] = [];
-  for (const [i, toleration] of all.entries()) {
-    if (merged.some((kept) => covers(kept, toleration))) continue;
-    const later = all.slice(i + 1).filter((other) => !semanticEqual(other, toleration));
-    if (!later.some((other) => covers(other, toleration))) merged.push(toleration);
+  const groups = grouped(all.keys(), (i) => groupOf(all[i]!));
+  const kept = new Set<number>();
+  for (const [i, own] of all.entries()) {
+    const hides = (j: number): boolean => (j > i ? !semanticEqual(all[j], own) : kept.has(j)) && covers(all[j]!, own);
+    // only tolerations of these three groups can cover this one
+    const wider = [own, { ...own, operator: 'Exists' }, { operator: 'Exists' }];
+    if (!wider.some((each) => groups.get(groupOf(each))?.some(hides))) kept.add(i);
   }
-  return merged;
+  return all.filter((_, i) => kept.has(i));
 }

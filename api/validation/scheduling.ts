@@ -80,10 +80,11 @@ function validateLabelKeys(
  */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));
+  const lastIndexes = new Map(keys.map((key, i) => [key, i]));
   const errors: FieldError[] = [];
   for (const { key } of selector?.matchExpressions ?? []) {
-    if (seen.has(key) && keys.includes(key)) {
-      const at = `${path}[${keys.lastIndexOf(key)}]`;
+    if (seen.has(key) && lastIndexes.has(key)) {
+      const at = `${path}[${lastIndexes.get(key)}]`;
       errors.push(invalid(at, key, 'exists in both matchLabelKeys and labelSelector'));
     }
     seen.add(key);
@@ -101,8 +102,9 @@ function validatePodTerm(term: PodAffinityTerm, path: string): FieldError[] {
     ...validateLabelKeys(mismatchLabelKeys, labelSelector, `${path}.mismatchLabelKeys`),
     ...validateMergedKeys(matchLabelKeys ?? [], labelSelector, path),
   ];
+  const mismatched = new Set(mismatchLabelKeys);
   for (const [i, key] of (matchLabelKeys ?? []).entries()) {
-    if (!mismatchLabelKeys?.includes(key)) continue;
+    if (!mismatched.has(key)) continue;
     errors.push(invalid(`${path}.matchLabelKeys[${i}]`, key, 'exists in both matchLabelKeys and mismatchLabelKeys'));
   }
   if (!term.topologyKey) errors.push(required(`${path}.topologyKey`, 'can not be empty'));
@@ -176,17 +178,15 @@ export function validateTopologySpread(
   constraints: TopologySpreadConstraint[] | undefined,
   path: string,
 ): FieldError[] {
-  const all = constraints ?? [];
-  return each(all, path, (constraint, at, index) => {
+  const idOf = (of: TopologySpreadConstraint): string => JSON.stringify([of.topologyKey, of.whenUnsatisfiable]);
+  const lastIndexes = new Map(constraints?.map((constraint, i) => [idOf(constraint), i]));
+  return each(constraints, path, (constraint, at, index) => {
     const { maxSkew, topologyKey, whenUnsatisfiable, minDomains } = constraint;
     const errors: FieldError[] = [];
     if (maxSkew <= 0) errors.push(invalid(`${at}.maxSkew`, maxSkew, 'must be greater than zero'));
     if (!topologyKey) errors.push(required(`${at}.topologyKey`, 'can not be empty'));
     errors.push(...oneOfIfSet(`${at}.whenUnsatisfiable`, whenUnsatisfiable ?? '', ['DoNotSchedule', 'ScheduleAnyway']));
-    const again = all
-      .slice(index + 1)
-      .some((other) => other.topologyKey === topologyKey && other.whenUnsatisfiable === whenUnsatisfiable);
-    if (again) {
+    if (lastIndexes.get(idOf(constraint)) !== index) {
       errors.push(duplicate(`${at}.{topologyKey, whenUnsatisfiable}`, `{${topologyKey}, ${whenUnsatisfiable}}`));
     }
     if (minDomains !== undefined) {

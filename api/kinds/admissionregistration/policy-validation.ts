@@ -60,7 +60,7 @@ export const validateVariables = (
       own.push(invalid(`${at}.name`, name, 'must be a valid CEL identifier'));
     }
     if (blank(expression)) return [...own, required(`${at}.expression`, 'expression is not specified')];
-    const env = environmentOf({ params, authorizer: true, variables: new Map(types) });
+    const env = environmentOf({ params, authorizer: true, variables: types });
     const compiled = compileExpression(expression, env, [dynType]);
     types.set(name, compiled.program?.type ?? dynType);
     if (compiled.error !== '') own.push(invalid(`${at}.expression`, expression, compiled.error));

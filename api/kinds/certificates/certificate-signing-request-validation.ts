@@ -71,17 +71,19 @@ function validateConditions(
   const path = 'status.conditions';
   const before = conditionsOf(old).map(({ type }) => type);
   const wasBoth = approvals.every((type) => before.includes(type));
+  const hadEmpty = before.includes('');
+  const hadRepeats = repeats(before);
   const seen = new Set<string>();
   return each(conditionsOf(request), path, (condition, at) => {
     const { type } = condition;
-    const errors = type === '' && !before.includes('') ? [required(`${at}.type`)] : [];
+    const errors = type === '' && !hadEmpty ? [required(`${at}.type`)] : [];
     const statuses = permanentConditions.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
     errors.push(...oneOf(`${at}.status`, condition.status, statuses));
     const other = approvals.find((approval) => approval !== type) ?? '';
     if (!wasBoth && approvals.includes(type) && seen.has(other)) {
       errors.push(invalid(path, type, 'Approved and Denied conditions are mutually exclusive'));
     }
-    if (!repeats(before) && seen.has(type)) errors.push(duplicate(`${at}.type`, type));
+    if (!hadRepeats && seen.has(type)) errors.push(duplicate(`${at}.type`, type));
     seen.add(type);
     return errors;
   });

@@ -1,3 +1,4 @@
+import { grouped } from '../../../base/grouped.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { humanDuration } from '../../columns/human-duration.ts';
@@ -30,10 +31,11 @@ function setRequester(object: CertificateSigningRequest, { user }: WriteContext)
 /** Fills in missing times. A condition with the same status as before keeps its transition time. */
 function fillTimes(object: CertificateSigningRequest, old: CertificateSigningRequest, { nowMs }: WriteContext): void {
   const now = rfc3339(nowMs);
+  const idOf = ({ type, status }: Condition): string => `${status}/${type}`;
+  const stored = grouped(conditionsOf(old), idOf);
   for (const condition of conditionsOf(object)) {
     condition.lastUpdateTime ??= now;
-    const before = conditionsOf(old).find(({ type, status }) => type === condition.type && status === condition.status);
-    condition.lastTransitionTime ??= before?.lastTransitionTime ?? now;
+    condition.lastTransitionTime ??= stored.get(idOf(condition))?.[0]?.lastTransitionTime ?? now;
   }
 }
 

@@ -5,7 +5,7 @@ import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { mayRestartAllContainers, restartsOnExit } from '../../pods/restart-policy.ts';
-import type { Container, ContainerStatus, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.ts';
+import type { Container, ContainerStatus, NodeSelectorTerm, Pod, PodSpec, Toleration } from '../../types/core-v1.ts';
 import { dnsSubdomain, each, forbiddenIf, qualifiedName } from '../../validation/field-checks.ts';
 import {
   mirrorAnnotation,
@@ -91,10 +91,9 @@ function validateDeadline(spec: PodSpec, old: PodSpec): FieldError[] {
 /** An update may only add tolerations or change their `tolerationSeconds`. */
 function validateAddedTolerations(spec: PodSpec, old: PodSpec): FieldError[] {
   const at = 'spec.tolerations';
-  const kept = (old.tolerations ?? []).every((before) =>
-    spec.tolerations?.some((now) => specEqual({ ...before, tolerationSeconds: now.tolerationSeconds }, now)),
-  );
-  return kept
+  const idOf = ({ key, operator, value, effect }: Toleration): string => JSON.stringify([key, operator, value, effect]);
+  const now = new Set(spec.tolerations?.map(idOf));
+  return (old.tolerations ?? []).every((before) => now.has(idOf(before)))
     ? validateTolerations(spec.tolerations, at)
     : [forbidden(at, 'existing toleration can not be modified except its tolerationSeconds')];
 }
@@ -228,7 +227,7 @@ function validateIps(
   old: { ip?: string }[] | undefined,
   path: string,
 ): FieldError[] {
-  const before = (old ?? []).map((entry) => entry.ip ?? '');
+  const before = new Set((old ?? []).map((entry) => entry.ip ?? ''));
   const errors = each(ips, path, (entry, at) => validateIp(entry.ip ?? '', at, before));
   const families = (ips ?? []).map((entry) => ipFamily(entry.ip ?? ''));
   const first = families.indexOf(undefined);

@@ -32,11 +32,12 @@ export function validateClusterIps(spec: ServiceSpec, old: ServiceSpec | undefin
   if (spec.type === 'ExternalName') return [];
   const list = spec.clusterIPs ?? [];
   const errors = validateShape(spec);
+  const known = new Set(old?.clusterIPs);
   const wrong: FieldError[] = [];
   for (const [i, ip] of list.entries()) {
     if (i === 0 && ip === 'None') {
       if (list.length > 1) wrong.push(invalid(ips, list, "'None' must be the first and only value"));
-    } else wrong.push(...validateIp(ip, `${ips}[${i}]`, old?.clusterIPs));
+    } else wrong.push(...validateIp(ip, `${ips}[${i}]`, known));
   }
   errors.push(...wrong);
   if (list.length > 2) errors.push(invalid(ips, list, 'may only hold up to 2 values'));

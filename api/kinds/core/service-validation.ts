@@ -110,7 +110,7 @@ function validateLoadBalancer(spec: ServiceSpec, old: ServiceSpec | undefined): 
   const isBalancer = spec.type === 'LoadBalancer';
   const only = "may only be used when `type` is 'LoadBalancer'";
   const ranges = 'spec.LoadBalancerSourceRanges';
-  const known = (old?.loadBalancerSourceRanges ?? []).map((range) => range.trim());
+  const known = new Set((old?.loadBalancerSourceRanges ?? []).map((range) => range.trim()));
   const errors = [
     ...forbiddenIf(spec.loadBalancerSourceRanges?.length && !isBalancer, ranges, only),
     ...each(spec.loadBalancerSourceRanges, ranges, (range, at) => validateCidr(range.trim(), at, known)),
@@ -160,6 +160,7 @@ function validateTraffic(spec: ServiceSpec): FieldError[] {
 
 function validateSettings(service: Service, old?: ServiceSpec): FieldError[] {
   const spec = specOf(service);
+  const knownIps = new Set(old?.externalIPs);
   return [
     ...validateTopologyAnnotations(service),
     ...validateType(spec),
@@ -168,7 +169,7 @@ function validateSettings(service: Service, old?: ServiceSpec): FieldError[] {
     ...validateAffinity(spec),
     ...validateClusterIps(spec, old),
     ...each(spec.externalIPs, 'spec.externalIPs', (ip, at) => {
-      const errors = validateIp(ip, at, old?.externalIPs);
+      const errors = validateIp(ip, at, knownIps);
       return errors.length > 0 ? errors : validateEndpointIp(ip, at);
     }),
     ...oneOf('spec.type', spec.type, ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']),
@@ -207,7 +208,7 @@ export function validateServiceStatusUpdate(service: Service, old: Service): Fie
   if (service.spec?.type !== 'LoadBalancer' && ingress.length > 0) {
     return [...errors, forbidden(path, "may only be used when `spec.type` is 'LoadBalancer'")];
   }
-  const known = (old.status?.loadBalancer?.ingress ?? []).map((entry) => entry.ip ?? '');
+  const known = new Set((old.status?.loadBalancer?.ingress ?? []).map((entry) => entry.ip ?? ''));
   errors.push(
     ...each(ingress, path, (entry, at) => {
       const found = entry.ip ? validateIp(entry.ip, `${at}.ip`, known) : [];

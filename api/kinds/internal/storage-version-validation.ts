@@ -74,8 +74,10 @@ function validateCommonVersion({ storageVersions, commonEncodingVersion: stated 
 
 /** As in kube-apiserver, errors have the path `status[0]`, not `status.conditions[0]`. */
 function validateConditions(conditions: readonly StorageVersionCondition[] = []): FieldError[] {
+  const lastIndexes = new Map<string, number>();
   return each(conditions, 'status', ({ type, status, reason, message }, at, index) => {
-    const earlier = conditions.slice(0, index).findLastIndex((other) => other.type === type);
+    const earlier = lastIndexes.get(type) ?? -1;
+    lastIndexes.set(type, index);
     const twice = `the type of the condition is not unique, it also appears in conditions[${earlier}]`;
     return [
       ...(earlier < 0 ? [] : [invalid(`${at}.type`, type, twice)]),

@@ -104,7 +104,7 @@ const validateIngressUpdate = (ingress: Ingress): FieldError[] => [
 ];
 
 function validateIngressStatusUpdate(ingress: Ingress, old: Ingress): FieldError[] {
-  const known = (old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+  const known = new Set((old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []));
   return each(ingress.status?.loadBalancer?.ingress, 'status.loadBalancer.ingress', ({ ip, hostname }, at) => [
     ...(ip ? validateIp(ip, `${at}.ip`, known) : []),
     ...(hostname ? dnsSubdomain(`${at}.hostname`, hostname) : []),

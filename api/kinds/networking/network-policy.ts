@@ -31,7 +31,7 @@ function validatePort({ protocol, port, endPort }: NetworkPolicyPort, at: string
 }
 
 /** `known` lists the old object's CIDRs. They are accepted even if they fail the current, stricter validation. */
-function validateBlock(block: IPBlock, at: string, known: readonly string[]): FieldError[] {
+function validateBlock(block: IPBlock, at: string, known: ReadonlySet<string>): FieldError[] {
   if (!block.cidr) return [required(`${at}.cidr`)];
   const errors = validateCidr(block.cidr, `${at}.cidr`, known);
   return [
@@ -44,7 +44,7 @@ function validateBlock(block: IPBlock, at: string, known: readonly string[]): Fi
   ];
 }
 
-function validatePeer(peer: NetworkPolicyPeer, at: string, known: readonly string[]): FieldError[] {
+function validatePeer(peer: NetworkPolicyPeer, at: string, known: ReadonlySet<string>): FieldError[] {
   const { podSelector, namespaceSelector, ipBlock } = peer;
   const errors = [
     ...validateLabelSelector(podSelector, `${at}.podSelector`),
@@ -68,7 +68,7 @@ function blocksOf(policy: NetworkPolicy | undefined): string[] {
 }
 
 function validateSpec({ spec }: NetworkPolicy, old: NetworkPolicy | undefined): FieldError[] {
-  const known = blocksOf(old);
+  const known = new Set(blocksOf(old));
   const peer = (one: NetworkPolicyPeer, at: string): FieldError[] => validatePeer(one, at, known);
   const errors = [
     ...validateLabelSelector(spec?.podSelector, 'spec.podSelector'),

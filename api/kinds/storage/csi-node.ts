@@ -1,3 +1,4 @@
+import { grouped } from '../../../base/grouped.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
@@ -36,14 +37,15 @@ const validateNode = (node: CSINode): FieldError[] => [
 const apartFromLimits = (driver: CSINodeDriver): object => ({ ...driver, allocatable: undefined });
 
 /** An update may add and remove drivers, and change their volume limits. */
-const validateNodeUpdate = (node: CSINode, old: CSINode): FieldError[] => [
-  ...validateNode(node),
-  ...(old.spec?.drivers ?? []).flatMap((before) =>
-    (node.spec?.drivers ?? [])
-      .filter(({ name }) => name === before.name)
-      .flatMap((driver) => validateImmutable(apartFromLimits(driver), apartFromLimits(before), 'spec.drivers')),
-  ),
-];
+function validateNodeUpdate(node: CSINode, old: CSINode): FieldError[] {
+  const drivers = grouped(node.spec?.drivers ?? [], ({ name }) => name);
+  const changes = (old.spec?.drivers ?? []).flatMap((before) =>
+    (drivers.get(before.name) ?? []).flatMap((driver) =>
+      validateImmutable(apartFromLimits(driver), apartFromLimits(before), 'spec.drivers'),
+    ),
+  );
+  return [...validateNode(node), ...changes];
+}
 
 export const csiNode = kind<CSINode>({
   group: 'storage.k8s.io',

@@ -9,8 +9,8 @@ export const denyServiceExternalIps: AdmissionPlugin = {
   validate(request) {
     if (request.operation === 'DELETE' || request.subresource !== '' || !isFor(request, '', 'services')) return;
     const now = (request.object as unknown as Service).spec?.externalIPs ?? [];
-    const before = (request.old as unknown as Service | undefined)?.spec?.externalIPs ?? [];
-    if (now.every((address) => before.includes(address))) return;
+    const before = new Set((request.old as unknown as Service | undefined)?.spec?.externalIPs);
+    if (now.every((address) => before.has(address))) return;
     throw refusal(request, 'Use of external IPs is denied by admission control');
   },
 };

@@ -20,7 +20,7 @@ export const compileVariables = (
   const expressions = new Map<string, Expression>();
   const types = new Map<string, CelType>();
   for (const { name, expression } of variables ?? []) {
-    const env = environmentOf({ params, authorizer: true, variables: new Map(types) });
+    const env = environmentOf({ params, authorizer: true, variables: types });
     const compiled = compileExpression(expression, env, [dynType]);
     expressions.set(name, compiled);
     types.set(name, compiled.program?.type ?? dynType);
