@@ -1,5 +1,5 @@
 /**
- * Kills a node at random moments while its pods start and end. Their owners may see no more of that than in Kubernetes.
+ * Kills a node at random moments while its pods start and end. No container may run more often than its policy allows.
  * `KUORUM_SEED` chooses other moments.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -74,9 +74,10 @@ function check(t: Test, pod: Pod, runs: readonly string[], lostPower: boolean): 
   for (const { name, state, lastState } of allContainerStatuses(pod)) {
     const count = runs.filter((each) => each === name).length;
     const before = lastState?.terminated;
-    // in a new sandbox, init containers run again, but regular containers that have succeeded do not
-    const isDone = before?.exitCode === 0 && pod.spec?.containers.some((each) => each.name === name);
-    const countMax = lostPower && policy !== 'Never' && !isDone ? 2 : 1;
+    // in a new sandbox, init containers run again, and regular ones only if they were cut off and may restart
+    const isRegular = pod.spec?.containers.some((each) => each.name === name);
+    const isDone = isRegular && (policy === 'Never' || before?.exitCode === 0);
+    const countMax = lostPower && !isDone ? 2 : 1;
     if (count > countMax || (count === 0 && state?.terminated?.exitCode === 0))
       faults.push(`${name} ran ${count} times`);
     if (before && countMax === 1) faults.push(`${name} was restarted`);

@@ -18,8 +18,6 @@ export type Action =
   | { readonly type: 'mount-volumes' }
   /** switches a pod from simulated to real containers: removes its sandboxes and resets its back-offs */
   | { readonly type: 'start-anew' }
-  /** fails a pod that has lost its sandbox and must not start over */
-  | { readonly type: 'fail-pod' }
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
       readonly type: 'start-container';

@@ -74,18 +74,6 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
     true,
   ],
-  [
-    'with restartPolicy Never, the pod fails instead of running a completed init container again',
-    { restartPolicy: 'Never', initContainers: [container('i')] },
-    observed([found('i', exited)], [lost('s0')]),
-    ['fail'],
-  ],
-  [
-    'with restartPolicy Never, a new sandbox is created if no container has run',
-    { restartPolicy: 'Never' },
-    observed([found('c', containerState.created)], [lost('s0')]),
-    ['sandbox 1'],
-  ],
 ];
 for (const [name, spec, state, actions, isOver = false] of cases) {
   void t.test(`plan of a pod whose sandbox is lost: ${name}`, (t) => {

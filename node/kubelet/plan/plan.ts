@@ -1,9 +1,4 @@
-import {
-  isSidecar,
-  mayRestartAllContainers,
-  restartPolicyOf,
-  restartsOnExit,
-} from '../../../api/pods/restart-policy.ts';
+import { isSidecar, restartPolicyOf, restartsOnExit } from '../../../api/pods/restart-policy.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
@@ -251,14 +246,6 @@ function isOver(input: PlanInput, round: number): boolean {
 
 const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };
 
-/** A new sandbox runs the init containers again. The policy Never forbids that, unless a container overrides it. */
-const mayStartOver = ({ spec }: Pod): boolean =>
-  spec?.restartPolicy !== 'Never' ||
-  mayRestartAllContainers(spec) ||
-  spec.containers.some(
-    ({ restartPolicy = 'Never', restartPolicyRules }) => restartPolicy !== 'Never' || restartPolicyRules?.length,
-  );
-
 /** Plans a new sandbox. The whole pod must stop first. */
 function planSandbox(input: PlanInput, round: number): Plan {
   const { pod, observed, record, nowMs } = input;
@@ -275,8 +262,6 @@ function planSandbox(input: PlanInput, round: number): Plan {
     return { ...left, actions };
   }
   if (isOver(input, round)) return over;
-  if (observed.containers.some(isExited) && !mayStartOver(pod))
-    return { actions: [{ type: 'fail-pod' }], wakeAtMs: Infinity, finished: false };
   const retryAtMs = record.sandboxFailure?.retryAtMs ?? 0;
   if (retryAtMs > nowMs) return { actions: [], wakeAtMs: retryAtMs, finished: false };
   const attempt = Math.max(-1, ...observed.sandboxes.map(({ metadata }) => metadata.attempt)) + 1;

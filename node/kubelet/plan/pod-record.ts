@@ -35,11 +35,6 @@ export const deadlineExceeded: Failure = {
   message: 'Pod was active on the node longer than the specified deadline',
 };
 
-export const sandboxLost: Failure = {
-  reason: 'SandboxLost',
-  message: 'Pod lost its sandbox, as in a reboot of the node, and its restartPolicy is Never',
-};
-
 export interface ProbeResults {
   readonly started: boolean;
   readonly ready: boolean;

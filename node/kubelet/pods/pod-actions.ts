@@ -27,7 +27,7 @@ import { mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf, type ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
-import { forgetContainer, sandboxLost, type PodRecord } from '../plan/pod-record.ts';
+import { forgetContainer, type PodRecord } from '../plan/pod-record.ts';
 import { allocatedPod, noteResources, resizeFailed } from '../plan/resize.ts';
 import { nextBackoff, nextRetry } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
@@ -102,7 +102,6 @@ export class PodActions {
     const { cri, clock } = this.#options;
     if (action.type === 'mount-volumes') await this.#mountVolumes(record);
     else if (action.type === 'start-anew') await this.#startAnew(record, observed);
-    else if (action.type === 'fail-pod') record.failure ??= sandboxLost;
     else if (action.type === 'create-sandbox') await this.#createSandbox(record, observed, action.attempt);
     else if (action.type === 'start-container') await this.#start(record, observed, action);
     else if (action.type === 'resize-container')

@@ -49,7 +49,6 @@ export const text = (action: Action): string => {
   if (action.type === 'start-container') return `start ${action.container.name}/${action.attempt}`;
   if (action.type === 'create-sandbox') return `sandbox ${action.attempt}`;
   if (action.type === 'mount-volumes') return 'mount';
-  if (action.type === 'fail-pod') return 'fail';
   if (action.type === 'start-anew') return 'start anew';
   if (action.type === 'stop-container' && action.after?.length) return `stop ${action.id} after ${action.after.join()}`;
   return `${action.type.replace('-container', '')} ${action.id}`;
