@@ -37,8 +37,8 @@ export function registerImageCommands(program: Command): void {
     .command('serve-pull', { hidden: true })
     .action(async () => (await import('../images/serve-pull.ts')).servePull());
   image
-    .command('load-shared <name>', { hidden: true })
-    .action(async (name: string) => (await actions()).loadShared(name));
+    .command('load-shared <name> [options]', { hidden: true })
+    .action(async (name: string, options?: string) => (await actions()).loadShared(name, options));
   const prune = image
     .command('prune')
     .description('remove unnamed images that no container uses')

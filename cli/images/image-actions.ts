@@ -5,7 +5,7 @@ import { findingText } from '../../base/system/finding.ts';
 import { helloName } from '../../node/images/hello/hello-image.ts';
 import { ImageError } from '../../node/images/image-error.ts';
 import type { NamedImage } from '../../node/images/image-records.ts';
-import { ImageStore, type StoredImage } from '../../node/images/image-store.ts';
+import { ImageStore, type LoadOptions, type StoredImage } from '../../node/images/image-store.ts';
 import { imagesFolder, imagesFolderFault } from '../../node/images/images-folder.ts';
 import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import { nameOf as fullNameOf, parseReference } from '../../node/images/reference.ts';
@@ -82,9 +82,9 @@ export async function load(sources: readonly string[]): Promise<void> {
   });
 }
 
-/** Loads an image archive that another machine sends to standard input. `name` may be ''. */
-export async function loadShared(name: string): Promise<void> {
-  await withStore((store) => store.load(process.stdin, name || undefined));
+/** Loads an image archive that another machine sends to standard input. `name` may be '', and `options` is JSON. */
+export async function loadShared(name: string, options = '{}'): Promise<void> {
+  await withStore((store) => store.load(process.stdin, name || undefined, JSON.parse(options) as LoadOptions));
 }
 
 async function stopSharing(images: readonly NamedImage[]): Promise<void> {

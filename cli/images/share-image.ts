@@ -1,7 +1,7 @@
 /** Copies images to the other machines of a cluster. Only multi-machine clusters load this module. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
@@ -29,7 +29,9 @@ export async function loadAndShare(
   load: (source: ImageSource) => Promise<NamedImage[]>,
 ): Promise<void> {
   await withTemporaryFolder(join(clusters[0]!.runDir, 'image-'), async (folder) => {
-    const file = await asFile(source, join(folder, 'archive.tar'));
+    // keep the name of a folder, because images that have only a tag are named after it
+    const name = typeof source.content === 'string' ? basename(source.content) : 'image';
+    const file = await asFile(source, join(folder, `${name}.tar`));
     const names = namesOf(await load({ content: file, name: source.name }));
     for (const layout of clusters)
       for (const line of await shareArchive(layout, file, names, source.name)) print(`  ${line}`);

@@ -16,6 +16,11 @@ export const whole =
 
 export const yesOrNo: Shape<boolean> = (value) => typeof value === 'boolean';
 
+export const optional =
+  <T>(shape: Shape<T>): Shape<T | undefined> =>
+  (value): value is T | undefined =>
+    value === undefined || shape(value);
+
 export const list =
   <T>(item: Shape<T>, lengthMax: number): Shape<readonly T[]> =>
   (value): value is T[] =>
@@ -61,5 +66,5 @@ export const isTable = object<MachineTable>({
     machinesMax,
   ),
   removed: list(isKey, removedKeysMax),
-  recovery: (value) => value === undefined || isRecovery(value),
+  recovery: optional(isRecovery),
 });

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createReadStream, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '../../base/clock.ts';
 import { isMissing } from '../../base/files/is-missing.ts';
@@ -15,12 +15,13 @@ import { messageOf } from '../../base/message-of.ts';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { linkFileOf, otherMachines, readLinkFile, type Machine } from '../state/config/machine-table.ts';
+import type { LoadOptions } from '../../node/images/image-store.ts';
 import { abandonedIn } from '../../node/images/leftovers.ts';
 import { readNames } from '../state/folders/folder-content.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { ownProgram } from '../../base/own-program.ts';
 import { newSecret } from '../link/identity.ts';
-import { checked, isCount, isKey, list, object, text } from '../link/shapes.ts';
+import { checked, isCount, isKey, list, object, optional, text } from '../link/shapes.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
 import { askLink } from '../link/ask-link.ts';
@@ -31,6 +32,8 @@ export interface Archive {
   readonly names: readonly string[];
   /** the image name that the user gave, if it differs from the name in the archive; otherwise '' */
   readonly alias: string;
+  /** the name of the file that the user loaded; absent if an older version made the archive */
+  readonly fileName?: string;
   readonly atMs: number;
 }
 
@@ -39,6 +42,7 @@ const isArchives = list(
     id: isKey,
     names: list(text(/^\S{1,400}$/), 1000),
     alias: text(/^(\w\S{0,400})?$/),
+    fileName: optional(text(/^[^/]{1,400}$/)),
     atMs: isCount,
   }),
   1000,
@@ -110,7 +114,7 @@ export async function shareArchive(
   const before = loadedAt(layout);
   // choose a time after all known loads of these names, even if this machine's clock is behind
   const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
-  const archive = { id: newSecret(), names, alias, atMs };
+  const archive = { id: newSecret(), names, alias, fileName: basename(file), atMs };
   await keepArchive(layout, file, archive);
   const answering = answeringMachines(layout);
   const tell = async (machine: Machine): Promise<string> => {
@@ -133,9 +137,10 @@ export function sendArchive(layout: Layout, socket: Socket, id: unknown): void {
 }
 
 /** Unpacks an archive in a child process, so that this process's heartbeats to other machines are not delayed. */
-async function load(stream: Socket, { alias }: Archive): Promise<void> {
+async function load(stream: Socket, { alias, fileName }: Archive, except: readonly string[]): Promise<void> {
+  const options = JSON.stringify({ fileName, except } satisfies LoadOptions);
   const { file, flags } = ownProgram();
-  const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias], {
+  const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias, options], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   let stderrTail = '';
@@ -189,8 +194,10 @@ export class ImageFetcher {
     for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
       const loaded = loadedAt(layout());
       if (archive.names.every((name) => (loaded.get(name) ?? 0) >= archive.atMs)) continue;
+      // the archive may also contain older images of names that were loaded again since
+      const newer = [...loaded].filter(([, atMs]) => atMs > archive.atMs).map(([name]) => name);
       try {
-        await load(await link.open(machine, { service: 'image', id: archive.id }), archive);
+        await load(await link.open(machine, { service: 'image', id: archive.id }), archive, newer);
         noteLoaded(layout(), archive);
         fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {

@@ -146,8 +146,12 @@ class UnpackedFiles extends Files {
 }
 
 /** Opens a folder or an archive. An archive is unpacked below `workFolder`, and `close` deletes the unpacked copy. */
-export async function openArchive(source: string | Readable, workFolder: string): Promise<ArchiveFiles> {
-  return typeof source === 'string' ? openPath(source, workFolder) : unpacked('image', source, workFolder);
+export async function openArchive(
+  source: string | Readable,
+  workFolder: string,
+  streamName = 'image',
+): Promise<ArchiveFiles> {
+  return typeof source === 'string' ? openPath(source, workFolder) : unpacked(streamName, source, workFolder);
 }
 
 async function openPath(path: string, workFolder: string): Promise<ArchiveFiles> {

@@ -52,6 +52,13 @@ export interface ImageStoreOptions {
   readonly pullsThrough?: string;
 }
 
+export interface LoadOptions {
+  /** the file that a stream comes from. Images that have only a tag are named after it */
+  readonly fileName?: string | undefined;
+  /** image names that must keep their present images */
+  readonly except?: readonly string[];
+}
+
 export interface PullOptions {
   /** Pulls the image even if that replaces one that was loaded from a file. */
   readonly isForced?: boolean;
@@ -164,15 +171,19 @@ export class ImageStore {
    * Loads all images from an archive of `docker save` or `podman save`, or from an OCI layout as an archive or folder.
    * Archives may be compressed. If there is only one image, it also gets the name `name`.
    */
-  async load(source: string | Readable, name?: string): Promise<StoredImage[]> {
+  async load(
+    source: string | Readable,
+    name?: string,
+    { fileName, except = [] }: LoadOptions = {},
+  ): Promise<StoredImage[]> {
     let files: ArchiveFiles | undefined;
     try {
-      files = await openArchive(source, join(this.folder, 'incoming'));
+      files = await openArchive(source, join(this.folder, 'incoming'), fileName);
       const contents = await imagesIn(files, this.#platform);
       const more = name === undefined || contents.length > 1 ? [] : [nameOf(parseReference(name))];
       const loaded: StoredImage[] = [];
       for (const content of contents) {
-        const names = [...new Set([...content.names, ...more])];
+        const names = [...new Set([...content.names, ...more])].filter((each) => !except.includes(each));
         const image = await this.#add({ ...content, names }, { isLoaded: true });
         loaded.push({ ...image, names: image.names.filter((each) => names.includes(each)) });
       }

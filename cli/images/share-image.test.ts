@@ -1,0 +1,48 @@
+import { createReadStream, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Host } from '../../cluster/machines/admission.ts';
+import { ImageFetcher, archivesOf } from '../../cluster/machines/shared-images.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { linkFileOf, type Machine } from '../../cluster/state/config/machine-table.ts';
+import { layoutOf } from '../../cluster/state/layout/layout.ts';
+import { ImageStore } from '../../node/images/image-store.ts';
+import { makeImage, named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
+import { temporaryFolder } from '../../testing/temporary-folder.ts';
+import { loadAndShare } from './share-image.ts';
+
+const skip = process.platform !== 'linux' && 'needs Linux';
+
+void t.test('a machine that fetches archives out of order gets the same images and names', { skip }, async (t) => {
+  const folder = temporaryFolder(t);
+  const layoutAt = (name: string) => layoutOf({ ...parseClusterConfig('', 'c'), dataDir: join(folder, name) });
+  const own = await ImageStore.open(join(folder, 'own'));
+  const share = async (machine: string, file: string, names: readonly string[]): Promise<void> => {
+    const images = names.map((name) => makeImage([[file]], { config: { Cmd: [file, name] } }));
+    const tagOnly = { annotations: { 'org.opencontainers.image.ref.name': 'v1' } };
+    const index = images.map((image, i) => pointerTo(image, names[i] === '' ? tagOnly : named(names[i]!)));
+    await writeLayout(join(folder, file), index, images);
+    mkdirSync(layoutAt(machine).runDir, { recursive: true });
+    await loadAndShare([layoutAt(machine)], { content: join(folder, file) }, ({ content }) => own.load(content));
+  };
+  await share('a', 'both', ['app:dev', 'db:dev']);
+  await share('a', 'tool', ['']);
+  await share('b', 'newer', ['app:dev']);
+
+  process.env['KUORUM_IMAGES'] = join(folder, 'fetched');
+  mkdirSync(linkFileOf(layoutAt('c').dataDir, ''), { recursive: true });
+  const link = {
+    call: async ({ key }: Machine) => archivesOf(layoutAt(key)),
+    open: async ({ key }: Machine, { id }: { id: string }) =>
+      createReadStream(linkFileOf(layoutAt(key).dataDir, `images/${id}.tar`)),
+  };
+  const fetcher = new ImageFetcher({ link, layout: () => layoutAt('c') } as unknown as Host);
+  for (const key of ['b', 'a']) await fetcher.fetchFrom({ key } as Machine);
+  for (const store of [own, await ImageStore.open(join(folder, 'fetched'))]) {
+    const images = await Promise.all(['app:dev', 'db:dev', 'tool:v1'].map((name) => store.resolve(name)));
+    t.strictSame(
+      images.map((image) => image?.config.Cmd?.[0]),
+      ['newer', 'both', 'tool'],
+    );
+  }
+});
