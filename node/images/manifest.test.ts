@@ -17,3 +17,13 @@ void t.test('choosePlatform prefers the variant that runs on the most CPUs of th
   t.equal(chosen('arm64', 'v9', 'v8'), 'v8');
   t.end();
 });
+
+void t.test("choosePlatform accepts the kernel's name of an architecture", async (t) => {
+  const index = ['aarch64', 'x86_64'].map((architecture) => ({
+    mediaType: '',
+    size: 0,
+    digest: architecture,
+    platform: { os: 'linux', architecture },
+  }));
+  t.equal(choosePlatform(index, { os: 'linux', architecture: 'amd64' }, 'app')[0]?.digest, 'x86_64');
+});

@@ -1,6 +1,7 @@
 import { decodeShape, mistypedFields, type Decoded, type Shape } from '../../base/json-shape.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { isObject } from '../../base/json-object.ts';
+import { lookupTable } from '../../base/lookup-table.ts';
 import { isDigest } from './digest.ts';
 import { ImageError } from './image-error.ts';
 
@@ -124,7 +125,11 @@ export const thisPlatform = (): Platform => ({
 const platformText = ({ os, architecture, variant }: Platform): string =>
   [os, architecture, variant].filter((part) => part !== undefined && part !== '').join('/');
 
-const isSame = (a: Platform, b: Platform): boolean => a.os === b.os && a.architecture === b.architecture;
+/** Some build tools write the kernel's names of architectures, and containerd accepts them. */
+const aliases = lookupTable({ x86_64: 'amd64', 'x86-64': 'amd64', aarch64: 'arm64', i386: '386' });
+
+const isSame = ({ os, architecture }: Platform, wanted: Platform): boolean =>
+  os === wanted.os && (aliases[architecture] ?? architecture) === wanted.architecture;
 /** False for attestations, which an index lists as images with the architecture `unknown`. */
 const isOfImage = ({ platform }: Descriptor): boolean => platform === undefined || platform.architecture !== 'unknown';
 
