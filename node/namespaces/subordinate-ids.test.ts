@@ -1,9 +1,9 @@
 import t from 'tap';
 import { idMap, ownIds, subordinateIds } from './subordinate-ids.ts';
 
-const file = 'ann:100000:65536\n1002:200000:65536\nmax:300000:1\nann:400000:65536\n';
+const file = 'ann:100000:65536\n1002:200000:65536\nmax:300000:1\nann:400000:65536\n1001:100000:65536\n';
 const cases: Readonly<Record<string, [string[], object | undefined]>> = {
-  'a user by name': [
+  'a user by name, with a range that is listed twice': [
     ['ann', '1001'],
     [
       { first: 100_000, count: 65_536 },

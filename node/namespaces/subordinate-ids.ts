@@ -15,9 +15,14 @@ export type IdRange = Omit<SubordinateLine, 'name'>;
  * name and uid.
  */
 export function subordinateIds(text: string, names: readonly string[]): readonly IdRange[] | undefined {
-  const own = subordinateLines(text).filter(({ name }) => names.includes(name));
+  const own: IdRange[] = [];
+  for (const { name, first, count } of subordinateLines(text)) {
+    // the kernel refuses a map whose ranges overlap, as those of a repeated line do
+    const overlaps = own.some((other) => first < other.first + other.count && other.first < first + count);
+    if (names.includes(name) && !overlaps) own.push({ first, count });
+  }
   const total = own.reduce((sum, { count }) => sum + count, 0);
-  return total > 1 ? own.map(({ first, count }) => ({ first, count })) : undefined;
+  return total > 1 ? own : undefined;
 }
 
 /**
