@@ -9,6 +9,7 @@
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { ip } from './pod-device.ts';
 
@@ -69,8 +70,11 @@ export class KernelNetwork {
       await remove(`group ${group}`);
     }
     for (const [device, old] of this.#tunnels) {
-      if (!tunnels.some((tunnel) => isDeepStrictEqual(tunnel, old)) && this.#tunnels.delete(device))
-        await remove(device);
+      const isWanted = tunnels.some((tunnel) => isDeepStrictEqual(tunnel, old));
+      // the kernel deletes a tunnel together with the interface below it, as when a VPN restarts
+      if (isWanted && textOrEmpty(`/proc/${outer}/net/dev`).includes(`${device}:`)) continue;
+      this.#tunnels.delete(device);
+      await remove(device);
     }
     const errors: unknown[] = [];
     for (const tunnel of tunnels.filter((each) => !this.#tunnels.has(deviceOf(each)))) {
