@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -289,17 +289,23 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   t.strictSame(await contentOf(other), before);
 });
 
-function writeEtcdLog(folder: string, requests: readonly Uint8Array[]): void {
+const logFileIn = (folder: string): string => join(folder, 'wal', '0000000000000000-0000000000000000.wal');
+
+/** Writes a log that continues the database in `folder`, after `skipped` entries. */
+async function writeEtcdLog(folder: string, requests: readonly Uint8Array[], skipped = 0): Promise<void> {
+  const backup = await BackupFile.open(join(folder, 'snap', 'db'), { needsHash: false });
+  const first = backup.consistentIndex() + 1 + skipped;
+  backup.close();
   let crc = 0;
   const frames = requests.flatMap((Data, i) => {
-    const data = etcdLog.entry.encode({ Index: 1000 + i, Data });
+    const data = etcdLog.entry.encode({ Index: first + i, Data });
     crc = crc32c(data, crc);
     const record = etcdLog.record.encode({ type: recordType.entry, crc, data });
     const head = Buffer.alloc(frameHeadBytes);
     head.writeUInt32LE(record.length);
     return [head, record];
   });
-  writeFileSync(join(folder, 'wal', '0000000000000000-0000000000000000.wal'), Buffer.concat(frames));
+  writeFileSync(logFileIn(folder), Buffer.concat(frames));
 }
 
 void t.test('a restore replays the WAL of a killed etcd, and checks the permissions of each write', async (t) => {
@@ -319,7 +325,7 @@ void t.test('a restore replays the WAL of a killed etcd, and checks the permissi
     ['stranger', 0],
   ] as const) {
     const Data = etcdLog.request.encode({ header: { username, authRevision }, put: { key: bytes('k') } });
-    writeEtcdLog(folder, [Data]);
+    await writeEtcdLog(folder, [Data]);
     const bootstrap = bootstrapOf(cluster.optionsOf(0));
     t.hasStrict(await restoreBackup({ file, dataDir: join(folder, username), bootstrap }), { fromLog }, username);
   }
@@ -336,15 +342,25 @@ void t.test('a restore loses no change in the WAL of a killed etcd', async (t) =
 
   const update = (modRevision: number): Uint8Array =>
     etcdLog.request.encode({ txn: { compare: [{ key, target: 2, modRevision }], success: [{ requestPut: { key } }] } });
-  writeEtcdLog(folder, [2, 3, 4].map(update));
+  await writeEtcdLog(folder, [2, 3, 4].map(update));
   const expected = { fromLog: 3, revision: 105, compactRevision: 105 };
   t.hasStrict(await restore('updates'), expected, 'transactions compare revisions from before the bump');
 
   // the fields 1000 and 1011, each with an empty message
   for (const [name, hex] of Object.entries({ 'auth enable': 'c23e00', 'auth disable': '9a3f00' })) {
-    writeEtcdLog(folder, [Buffer.from(hex, 'hex')]);
+    await writeEtcdLog(folder, [Buffer.from(hex, 'hex')]);
     await t.rejects(restore(name), /start etcd once/, name);
   }
+
+  await writeEtcdLog(folder, [2, 3, 4].map(update), 5);
+  await t.rejects(restore('gap'), /log in .* lacks entry/);
+  await writeEtcdLog(folder, [2, 3, 4].map(update));
+  const log = readFileSync(logFileIn(folder));
+  const flip = (at: number): void => writeFileSync(logFileIn(folder), log.with(at, log.at(at)! ^ 1));
+  flip(-1);
+  t.hasStrict(await restore('torn'), { fromLog: 2 }, 'a crash may tear the last record');
+  flip(20);
+  await t.rejects(restore('damaged'), /0\.wal: the record at offset 0 is damaged/);
 });
 
 void t.test('a restore skips the v2 request that etcd 3.4 logs at each start', async (t) => {
@@ -358,7 +374,7 @@ void t.test('a restore skips the v2 request that etcd 3.4 logs at each start', a
     '{"name":"default","clientURLs":["http://localhost:2379"]}',
   ];
   const publish = Buffer.from(fields.flatMap((text, i) => [((i + 2) << 3) | 2, text.length, ...bytes(text)]));
-  writeEtcdLog(folder, [publish, etcdLog.request.encode({ put: { key: bytes('k') } })]);
+  await writeEtcdLog(folder, [publish, etcdLog.request.encode({ put: { key: bytes('k') } })]);
   const urls = ['http://127.0.0.1:1'];
   const bootstrap = bootstrapOf({ name: 'a', initialCluster: { a: urls }, initialAdvertisePeerUrls: urls });
   t.hasStrict(await restoreBackup({ file, dataDir: join(folder, 'a'), bootstrap }), { fromLog: 1, revision: 2 });
@@ -386,7 +402,7 @@ void t.test('a restore skips the writes in the WAL that etcd refused because of 
       yield stored.map((kind) => ({ key: Uint8Array.of(0x08, 7, 0x10, kind), value: bytes('') }));
     }
     await writeFile(file, writeBolt(await planBolt([{ name: 'alarm', entries }])));
-    writeEtcdLog(folder, log);
+    await writeEtcdLog(folder, log);
     const restored = await restoreBackup({ file, dataDir: join(folder, name), bootstrap, skipHashCheck: true });
     t.hasStrict(restored, { fromLog, revision: 1 + fromLog }, name);
   }

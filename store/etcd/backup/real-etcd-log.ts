@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type {
   AlarmRequest,
@@ -99,7 +100,18 @@ const normalEntry = 0;
 export const frameHeadBytes = 8;
 const segmentName = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
 
-/** Yields records up to the first incomplete one, which a crash may have left. */
+const emptyHead = Buffer.alloc(frameHeadBytes);
+const emptySector = Buffer.alloc(512);
+
+function maybeDecode(bytes: Buffer): WalRecord | undefined {
+  try {
+    return etcdLog.record.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Yields records up to the first incomplete one, which a crash may have left. Throws at a damaged one. */
 export function* recordsIn(bytes: Buffer): Generator<WalRecord> {
   let crc = 0;
   for (let at = 0; at + frameHeadBytes <= bytes.length;) {
@@ -107,16 +119,19 @@ export function* recordsIn(bytes: Buffer): Generator<WalRecord> {
     const padding = bytes[at + 7]! & 0x7;
     const end = at + frameHeadBytes + length;
     if (length === 0 || end > bytes.length) return;
-    let record: WalRecord;
-    try {
-      record = etcdLog.record.decode(bytes.subarray(at + frameHeadBytes, end));
-    } catch {
-      return;
+    const content = bytes.subarray(at + frameHeadBytes, end);
+    const record = maybeDecode(content);
+    if (record) crc = record.type === recordType.crc ? record.crc : crc32c(record.data, crc);
+    const next = end + padding;
+    if (crc !== record?.crc) {
+      // a crash tears the last record, or leaves a sector unwritten
+      const isLast =
+        next + frameHeadBytes > bytes.length || emptyHead.equals(bytes.subarray(next, next + frameHeadBytes));
+      if (isLast || content.includes(emptySector)) return;
+      throw new Error(`the record at offset ${at} is damaged`);
     }
-    crc = record.type === recordType.crc ? record.crc : crc32c(record.data, crc);
-    if (crc !== record.crc) return;
     yield record;
-    at = end + padding;
+    at = next;
   }
 }
 
@@ -134,13 +149,15 @@ function segmentsAfter(folder: string, applied: number): string[] {
 function entriesAfter(folder: string, applied: number): readonly WalEntry[] {
   const entries: WalEntry[] = [];
   for (const file of segmentsAfter(folder, applied)) {
-    for (const { type, data } of recordsIn(readFileSync(file))) {
+    for (const { type, data } of withErrorPrefix(file, () => [...recordsIn(readFileSync(file))])) {
       if (type !== recordType.entry) continue;
       const entry = etcdLog.entry.decode(data);
       while (entries.length > 0 && entries.at(-1)!.Index >= entry.Index) entries.pop();
       if (entry.Index > applied) entries.push(entry);
     }
   }
+  const gap = entries.findIndex(({ Index }, i) => Index !== applied + 1 + i);
+  if (gap >= 0) throw new Error(`etcd's log in ${folder} lacks entry ${applied + 1 + gap}`);
   return entries;
 }
 
