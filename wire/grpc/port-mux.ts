@@ -173,7 +173,7 @@ const remoteOf = ({ remoteAddress, remotePort }: Socket): string =>
 
 /** Returns the reason to refuse the client's certificate; undefined if it is valid. */
 function whyRefused(socket: TLSSocket, tls: NonNullable<GrpcServerOptions['tls']>): string | undefined {
-  const certificate = socket.getPeerCertificate();
+  const certificate = socket.getPeerCertificate(true);
   if (certificate.subject === undefined) return 'the client sent no certificate';
   // `authorizationError` is typed as an Error, but it is really the error's code
   if (!socket.authorized) return `the client's certificate is invalid: ${String(socket.authorizationError)}`;

@@ -186,6 +186,13 @@ for (const [name, serve] of [
     t.match(await ask(port, authority, someone), /UNAVAILABLE|the common name someone is not allowed/);
     files.write('list.crl', await list([new x509.X509Certificate(own.cert).serialNumber]));
     t.match(await ask(port, authority, own), /UNAVAILABLE|is revoked/);
+    const team = await authority.intermediate('CN=team');
+    const leaf = await team.tlsFor('client');
+    const chain = { ...leaf, cert: `${leaf.cert}\n${team.cert}` };
+    files.write('list.crl', await list([]));
+    t.equal(await ask(port, authority, chain), 'hello');
+    files.write('list.crl', await list([new x509.X509Certificate(team.cert).serialNumber]));
+    t.match(await ask(port, authority, chain), /UNAVAILABLE|is revoked/, 'a revoked intermediate CA');
     if (name === 'lean') {
       t.match(
         refused.join('\n'),
@@ -194,6 +201,11 @@ for (const [name, serve] of [
     }
   });
 }
+
+void t.test('a certificate without a subject is usable', async (t) => {
+  const pair = await (await TestCa.make()).issue([]);
+  t.equal((await tlsFromFiles(new Files(t).pair(pair), silentLog)).cert, pair.cert);
+});
 
 void t.test('files from openssl are readable: an RSA certificate and a CRL in DER', async (t) => {
   const files = new Files(t);

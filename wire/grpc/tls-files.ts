@@ -3,7 +3,7 @@ import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { lastValidContent } from '../../base/files/last-valid-content.ts';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
+import { checkServerIdentity, createSecureContext, type DetailedPeerCertificate, type PeerCertificate } from 'node:tls';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -43,6 +43,13 @@ function readCa(path: string): string {
   });
 }
 
+/** Returns the serial numbers of a certificate and its intermediate CAs. A root is its own issuer. */
+function serialsOf({ serialNumber, issuerCertificate: issuer }: DetailedPeerCertificate): string[] {
+  return issuer === undefined || issuer === issuer.issuerCertificate
+    ? [serialNumber]
+    : [serialNumber, ...serialsOf(issuer)];
+}
+
 function whyNotAllowed(certificate: PeerCertificate, allowed: TlsAllowed): string | undefined {
   const { commonNames = [], hostnames = [] } = allowed;
   const names = [certificate.subject.CN ?? []].flat();
@@ -80,7 +87,7 @@ export async function tlsFromFiles(
       crl === undefined
         ? new Set<string>()
         : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
-    const { subject, validTo } = new X509Certificate(pem.cert);
+    const { subject = '', validTo } = new X509Certificate(pem.cert); // a certificate may have only alternative names
     log.info({ cert, subject: subject.replaceAll('\n', ','), validTo }, 'using certificate');
     if (Date.parse(validTo) < machineTimeMs(systemClock)) {
       log.error({ cert, validTo }, `${cert} has expired, so connections will fail. Replace it`);
@@ -95,9 +102,8 @@ export async function tlsFromFiles(
     current: () => refresh().pem,
     refuses(certificate) {
       const { revoked } = refresh();
-      if (lists?.isRevoked(revoked, certificate.serialNumber))
-        return `certificate ${certificate.serialNumber} is revoked`;
-      return whyNotAllowed(certificate, allowed);
+      const serial = serialsOf(certificate).find((each) => lists?.isRevoked(revoked, each));
+      return serial === undefined ? whyNotAllowed(certificate, allowed) : `certificate ${serial} is revoked`;
     },
   };
 }

@@ -1,4 +1,4 @@
-import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
+import type { DetailedPeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
 import { sharedContext, type ClientPem } from '../../base/crypto/client-pem.ts';
 import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 
@@ -25,7 +25,7 @@ export interface TlsSettings extends TlsPem {
   /** the ciphers of TLS 1.2 with OpenSSL's names, separated by `:` */
   readonly ciphers?: string | undefined;
   /** an extra check of a validly signed certificate; returns the reason to refuse it, or undefined to accept it */
-  readonly refuses?: ((certificate: PeerCertificate) => string | undefined) | undefined;
+  readonly refuses?: ((certificate: DetailedPeerCertificate) => string | undefined) | undefined;
   /** if true, a server refuses clients without a certificate from `ca`; default: true if there is a `ca` */
   readonly requireClientCert?: boolean | undefined;
   /** skips the verification of the server's certificate; meant only for self-signed certificates */
