@@ -146,6 +146,9 @@ async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonl
   const { layout } = run;
   const { faults } = run.outcome;
   const next = `\`kuorum up\` continues the change${layout.config.machines ? '' : ', and `kuorum scale` with the previous number reverts it'}`;
+  const ownReplicas = layout.replicas.map(({ name }) => name);
+  const wasServing = layout.config.machines !== undefined || ownReplicas.some((name) => !stopped.includes(name));
+  let stoppable = stopped;
   try {
     for (const step of steps) {
       if (kindOf(step).changesMembers !== true) {
@@ -153,6 +156,8 @@ async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonl
         if ((await performStep(step, run)) === skipTheRest) break;
       } else if (!faults.has(membersFault)) {
         run.options.signal?.throwIfAborted();
+        // from here on, the majority may need the new replicas
+        if (step.do === 'promote' && wasServing) stoppable = stopped.filter((name) => !ownReplicas.includes(name));
         await performStep(step, run).catch((error: unknown) => {
           faults.set(membersFault, `${stepText(step)}\n    failed: ${messageOf(error)}\n    ${next}`);
         });
@@ -161,9 +166,9 @@ async function performStart({ steps, stopped }: Plan, run: Run): Promise<readonl
   } catch (error) {
     await untilStartsSettle();
     // do not stop components that have exited on their own, so that the status still shows why
-    const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
+    const started = stoppable.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
-    if (run.options.signal?.aborted !== true) for (const name of [...stopped, routerName]) noteAborted(layout, name);
+    if (run.options.signal?.aborted !== true) for (const name of [...stoppable, routerName]) noteAborted(layout, name);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
     checkDamage(layout, error);
     throw error;

@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { Cluster, withChoices } from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
@@ -100,4 +102,13 @@ void t.test('a scaled-up cluster can be restored from a snapshot, and scaled dow
   );
   await cluster.run('up', '--detach');
   t.match(await cluster.kubectl(['get', 'configmap', 'without-the-first']), /without-the-first/);
+});
+
+void t.test('a failure after the promotion leaves the new voters running', async (t) => {
+  const layout = loadState(cluster.dataDir);
+  const plan = await Cluster.plan({ config: withChoices(layout.config, { replicas: 3 }, 'flags', false) }, () => {});
+  const abort = new AbortController();
+  const progress = (_: string, what: string): void => void (what === 'joined' && abort.abort(new Error('a fault')));
+  await t.rejects(new Cluster(layout).run(plan, { progress, signal: abort.signal }), /a fault/);
+  t.equal(await voters(), 3);
 });
