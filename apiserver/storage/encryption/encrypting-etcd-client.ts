@@ -57,7 +57,8 @@ export class EncryptingEtcdClient implements EtcdClient {
 
   #open(kv: KeyValue): KeyValue {
     const transformer = this.#transformerOf(kv.key);
-    if (transformer === undefined || kv.value.length === 0) return kv;
+    if (kv.value.length === 0) return kv;
+    if (transformer === undefined) return { ...kv, form: '' }; // a reload may add a rule for this key
     try {
       return { ...kv, ...transformer.open(kv.value, kv.key) };
     } catch (error) {

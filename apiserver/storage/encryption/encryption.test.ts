@@ -140,6 +140,18 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k2:'));
   });
 
+  await t.test('rewriting an object encrypts it after a reload has added its resource', async (t) => {
+    const maps = '/api/v1/namespaces/default/configmaps';
+    const { json } = await admin.request('POST', maps, { body: { metadata: { name: 'a' } } });
+    await admin.request('GET', maps); // waits until the watch cache has the object
+    const providers = [gcm(['k2', key(32, 2)], ['k1', key(32, 1)]), identity];
+    current = readEncryptionConfiguration(configuration([['secrets', 'configmaps'], ...providers]));
+    await admin.request('PUT', `${maps}/a`, { body: json });
+    const [kv] = (await raw.range({ key: '/registry/configmaps/default/a' })).kvs;
+    t.match(Buffer.from(kv!.value).toString('latin1'), /^k8s:enc:aesgcm:v1:k2:/);
+    await admin.request('DELETE', `${maps}/a`);
+  });
+
   await t.test('a Secret stored in kube-apiserver’s format, encrypted protobuf, is readable', async (t) => {
     const object = { metadata: { name: 'p', namespace: 'default', uid: 'u' }, data: { x: 'eA==' }, type: 'Opaque' };
     const bytes = encodeObject(object, { group: '', version: 'v1', kind: 'Secret' });
