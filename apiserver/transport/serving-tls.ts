@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { X509Certificate, constants } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 
 /** A certificate that is served to clients that request one of its host names (SNI). */
@@ -49,5 +49,14 @@ export function secureContext(
   { minVersion, ciphers }: ServingTls,
   authorities: readonly string[],
 ): SecureContextOptions {
-  return { cert, key, ca: [...authorities], minVersion: minVersion ?? 'TLSv1.2', ...(ciphers && { ciphers }) };
+  // a resumed session lacks the client's intermediate certificates, which authentication needs
+  const secureOptions = constants.SSL_OP_NO_TICKET;
+  return {
+    cert,
+    key,
+    ca: [...authorities],
+    secureOptions,
+    minVersion: minVersion ?? 'TLSv1.2',
+    ...(ciphers && { ciphers }),
+  };
 }

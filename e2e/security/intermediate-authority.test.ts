@@ -1,7 +1,7 @@
 /** As in Go, it is enough for a server or client to trust an intermediate CA without its root. */
 import * as grpc from '@grpc/grpc-js';
 import { once } from 'node:events';
-import { createServer } from 'node:https';
+import { Agent, createServer, get } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import t from 'tap';
@@ -41,6 +41,26 @@ void t.test('API server: --client-ca-file may contain only an intermediate CA', 
   };
   t.equal(await statusFor(jane), 201);
   t.equal(await statusFor(stranger), 401, 'another CA under the same root');
+});
+
+void t.test('API server: a client with an intermediate certificate is accepted on each new connection', async (t) => {
+  const clientCa = (await TestCa.make('CN=front proxy')).cert;
+  const requestHeader = {
+    clientCa,
+    allowedNames: [],
+    usernameHeaders: ['X-Remote-User'],
+    uidHeaders: [],
+    groupHeaders: [],
+    extraHeaderPrefixes: [],
+  };
+  const server = await startTestServer({ ca: root, requestHeader, waitReady: false });
+  t.teardown(() => server.stop());
+  // this agent resumes TLS sessions if it can
+  const agent = new Agent({ ca: root.cert, cert: `${jane.cert}\n${middle.cert}`, key: jane.key });
+  for (let i = 0; i < 2; i++) {
+    const [answer] = await once(get(`${server.url}/version`, { agent }), 'response');
+    t.not(answer.resume().statusCode, 401);
+  }
 });
 
 void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate CA without its root', async (t) => {
