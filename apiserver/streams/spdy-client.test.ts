@@ -1,6 +1,7 @@
 import { duplexPair } from './testing/duplex-pair.ts';
 import { inflateSync, constants } from 'node:zlib';
 import t from 'tap';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { SpdyClient } from './spdy-client.ts';
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
@@ -80,4 +81,18 @@ void t.test('SpdyClient reads a frame byte by byte, and refuses oversized frames
   await settled();
   t.ok(near.destroyed);
   t.equal(heard.at(-1), 'end');
+});
+
+void t.test('SpdyClient pings a quiet connection, and does not answer the answer', async (t) => {
+  const [near, far] = duplexPair();
+  const sent: string[] = [];
+  far.on('data', (chunk: Buffer) => {
+    sent.push(chunk.toString('hex'));
+    far.write(chunk);
+  });
+  const clock = new TestClock();
+  void new SpdyClient(near, Buffer.alloc(0), (ms, ping) => clock.every(ms, ping));
+  clock.advance(30_000);
+  await settled();
+  t.strictSame(sent, ['800300060000000400000003']);
 });

@@ -8,6 +8,7 @@
  * Incoming header blocks are skipped: nothing in them is needed.
  */
 import type { Duplex } from 'node:stream';
+import { inBackground } from '../../base/clock.ts';
 import {
   controlBit,
   controlFrame,
@@ -36,6 +37,9 @@ export interface SpdyStreamHandlers {
 
 /** A client's pings have odd ids. */
 const lastPingId = uint32s(1);
+const keepAliveId = uint32s(3);
+/** Runtimes close a connection that stays silent, containerd after 4 hours. */
+const keepAliveMs = 30_000;
 
 export class SpdyClient {
   readonly #socket: Duplex;
@@ -44,10 +48,12 @@ export class SpdyClient {
   #isClosing = false;
   readonly #reader = new SpdyFrameReader();
 
-  constructor(socket: Duplex, head: Buffer) {
+  constructor(socket: Duplex, head: Buffer, every = inBackground) {
     this.#socket = socket;
+    const stopPings = every(keepAliveMs, () => this.#ping(keepAliveId));
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.once('close', () => {
+      stopPings();
       for (const id of this.#streams.keys()) this.#ended(id);
     });
     if (head.length > 0) this.#receive(head);
@@ -92,19 +98,21 @@ export class SpdyClient {
     }
     const kind = word & 0xffff;
     if (kind === frameType.ping && this.#isClosing && payload.equals(lastPingId)) this.#socket.destroy();
-    else if (kind === frameType.ping) this.#answerPing(payload);
-    else if (kind === frameType.rstStream && payload.length >= 4) this.#ended(payload.readUInt32BE(0));
+    else if (kind === frameType.ping) {
+      if (!payload.equals(keepAliveId)) this.#ping(payload);
+    } else if (kind === frameType.rstStream && payload.length >= 4) this.#ended(payload.readUInt32BE(0));
     else if (kind === frameType.goAway) this.#socket.end();
     // SYN_REPLY and HEADERS may end a stream as well
     else if ((flags & flagFin) !== 0 && payload.length >= 4) this.#ended(payload.readUInt32BE(0) & ~controlBit);
   }
 
   /**
-   * Answers a ping, unless the socket has buffered more than `frameBytesMax`. Otherwise a peer that never reads could
+   * Sends or answers a ping, unless the socket has buffered more than `frameBytesMax`. Otherwise a peer that never reads could
    * fill the memory with responses.
    */
-  #answerPing(payload: Buffer): void {
-    if (this.#socket.writableLength <= frameBytesMax) this.#socket.write(controlFrame(frameType.ping, payload));
+  #ping(payload: Buffer): void {
+    if (this.#socket.writable && this.#socket.writableLength <= frameBytesMax)
+      this.#socket.write(controlFrame(frameType.ping, payload));
   }
 
   #ended(id: number): void {
