@@ -4,7 +4,13 @@ import { systemRandom } from '../../base/random.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { Egress } from '../egress/egress.ts';
-import { callableEndpoint, readyEndpoints, slicesOf, type ReadyEndpoint } from '../egress/service-endpoints.ts';
+import {
+  callableEndpoint,
+  inFirstFamily,
+  readyEndpoints,
+  slicesOf,
+  type ReadyEndpoint,
+} from '../egress/service-endpoints.ts';
 import type { RemoteService } from './remote-services.ts';
 
 /**
@@ -44,7 +50,7 @@ async function endpointsOf(
     throw new NoEndpoint('EndpointsNotFound', message);
   }
   const portName = known.name ?? '';
-  const ready = readyEndpoints(slices, portName);
+  const ready = readyEndpoints(inFirstFamily(slices, service), portName);
   const chosen = await Promise.all(pick(ready).map((start) => callableEndpoint(ready, namespace, egress, start)));
   const hosts = chosen.flatMap((one) => (one ? hostPort(one.host, one.port) : []));
   if (hosts.length === 0) {

@@ -1,5 +1,6 @@
 /** Finds the ready endpoints of a Service. */
 import { serviceNameLabel } from '../../api/meta/annotations.ts';
+import type { Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { DialRefused, type Egress } from './egress.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -49,3 +50,7 @@ export async function callableEndpoint(
   if (refusal !== undefined) throw new DialRefused(refusal);
   return undefined;
 }
+
+/** Kubernetes calls a dual-stack Service at its first cluster IP, so its server may listen only in that IP family. */
+export const inFirstFamily = (slices: readonly EndpointSlice[], { spec }: Service): EndpointSlice[] =>
+  slices.filter(({ addressType }) => addressType !== spec?.ipFamilies?.[1]);

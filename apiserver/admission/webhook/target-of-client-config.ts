@@ -5,7 +5,13 @@ import { systemRandom } from '../../../base/random.ts';
 import type { Egress } from '../../egress/egress.ts';
 import type { WebhookTarget } from '../../egress/webhook-client.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { callableEndpoint, readyEndpoints, slicesOf, type HostPort } from '../../egress/service-endpoints.ts';
+import {
+  callableEndpoint,
+  inFirstFamily,
+  readyEndpoints,
+  slicesOf,
+  type HostPort,
+} from '../../egress/service-endpoints.ts';
 import { requestPath, requestUrl } from '../../egress/request-path.ts';
 
 const portDefault = 443;
@@ -23,14 +29,12 @@ const resolveService = async (
 ): Promise<HostPort> => {
   const found = (await store.get('', 'services', namespace, name)) as Service | undefined;
   if (found === undefined) throw newNotFound({ group: '', resource: 'services' }, name);
-  const { type, externalName = '', ports = [], clusterIP, ipFamilies = [] } = found.spec ?? {};
+  const { type, externalName = '', ports = [], clusterIP } = found.spec ?? {};
   if (type === 'ExternalName') return { host: externalName, port };
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);
-  // Kubernetes calls a dual-stack Service at its first cluster IP, so a webhook may listen only in that IP family
-  const primary = slices.filter(({ addressType }) => addressType !== ipFamilies[1]);
-  const ready = readyEndpoints(primary, servicePort.name ?? '');
+  const ready = readyEndpoints(inFirstFamily(slices, found), servicePort.name ?? '');
   const endpoint = await callableEndpoint(ready, namespace, egress, systemRandom.below(ready.length || 1));
   if (endpoint !== undefined) return endpoint;
   if (slices.length > 0 || !clusterIP || clusterIP === 'None') {
