@@ -1,6 +1,9 @@
+import type { StatsFs } from 'node:fs';
 import { lstat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { unlessAborted } from '../../../base/abort.ts';
 import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { FsStats } from './summary-types.ts';
 
 export interface FolderUsage {
@@ -9,6 +12,10 @@ export interface FolderUsage {
 }
 
 const bytesPerBlock = 512;
+const statfsTimeoutMs = 2000;
+// Callers share the read of a path that is in flight. On a hung mount, each read blocks one of libuv's few threads.
+const walks = new Map<string, Promise<FolderUsage>>();
+const statfsCalls = new Map<string, Promise<StatsFs | undefined>>();
 const nothing: FolderUsage = { bytes: 0, files: 0 };
 const sum = (all: readonly FolderUsage[]): FolderUsage =>
   all.reduce(({ bytes, files }, each) => ({ bytes: bytes + each.bytes, files: files + each.files }), nothing);
@@ -29,11 +36,22 @@ async function usageOn(path: string, device: number | undefined, seen: Set<numbe
 }
 
 /** Returns the size of a folder on its disk, like `du -x`, or zero if it does not exist. */
-export const folderUsage = (path: string): Promise<FolderUsage> => usageOn(path, undefined, new Set());
+export function folderUsage(path: string): Promise<FolderUsage> {
+  const walk = walks.get(path) ?? usageOn(path, undefined, new Set()).finally(() => walks.delete(path));
+  walks.set(path, walk);
+  return walk;
+}
 
-/** Returns the space and inode usage of a path's file system. */
+/** Returns the space and inode usage of a path's file system. Undefined if it fails or does not answer in time. */
 export async function fileSystemOf(path: string, time: string): Promise<FsStats | undefined> {
-  const found = await statfs(path).catch(() => undefined);
+  if (!statfsCalls.has(path)) {
+    const call = statfs(path).finally(() => statfsCalls.delete(path));
+    statfsCalls.set(
+      path,
+      unlessAborted(call, timeoutSignal(statfsTimeoutMs)).catch(() => undefined),
+    );
+  }
+  const found = await statfsCalls.get(path);
   if (found === undefined) return undefined;
   const { bsize, blocks, bavail, bfree, files, ffree } = found;
   return {
