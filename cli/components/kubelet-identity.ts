@@ -72,7 +72,9 @@ export async function kubeletClient(
   const need = { nodeName, use: 'client' } as const;
   const chance = systemRandom.next();
   const initial = isNew ? undefined : pairIn(configFrom(path));
-  const certificate = await RotatingCertificate.open({ store, need, initial, clock: systemClock, log, chance });
+  const bootstrapClient = bootstrap === undefined ? undefined : () => createKubeClient(configFrom(bootstrap));
+  const options = { store, need, initial, bootstrapClient, clock: systemClock, log, chance };
+  const certificate = await RotatingCertificate.open(options);
   const hasExpired = initial !== undefined && lifetimeOf(initial).untilMs <= machineTimeMs(systemClock);
   const needsBootstrap = bootstrap !== undefined && (isNew || hasExpired);
   if (!needsBootstrap && !rotateCertificates) return plainClient();

@@ -1,10 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import t from 'tap';
-import { systemClock } from '../../../base/clock.ts';
+import { dayMs, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { jumpingClock } from '../../../base/testing/jumping-clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
+import type { KubeClient } from '../../../client/types.ts';
 import { createCa, issueCertificate } from '../../../base/crypto/certificate.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { CertificateStore, lifetimeOf } from './certificate-store.ts';
@@ -65,3 +66,32 @@ void t.test('a damaged certificate or key counts as expired, so that the kubelet
     if (initial !== undefined) t.equal(lifetimeOf(initial).untilMs, 0);
   }
 });
+
+for (const [state, days, expected] of [
+  ['valid', 0, ['node asks']],
+  ['expired', 2, ['bootstrap asks', 'bootstrap closes']],
+] as const) {
+  void t.test(`the bootstrap credentials renew only an expired certificate: ${state}`, async (t) => {
+    const initial = await createCa('n1', 1);
+    const issued = { status: { certificate: btoa(initial.cert) } };
+    const calls: string[] = [];
+    const clientOf = (name: string) =>
+      ({
+        resource: () => ({ create: async () => calls.push(`${name} asks`), get: async () => issued }),
+        close: async () => calls.push(`${name} closes`),
+      }) as unknown as KubeClient;
+    let nowMs = Date.now();
+    const certificate = await RotatingCertificate.open({
+      store: new CertificateStore(t.testdir(), 'kubelet-client'),
+      need: { nodeName: 'n1', use: 'client' },
+      initial,
+      bootstrapClient: () => clientOf('bootstrap'),
+      clock: { ...systemClock, machineMs: () => nowMs },
+      log: silentLog,
+      chance: 0,
+    });
+    nowMs += days * dayMs;
+    await certificate.ask(clientOf('node'));
+    t.strictSame(calls, expected);
+  });
+}

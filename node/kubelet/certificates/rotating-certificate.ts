@@ -12,6 +12,8 @@ export interface RotatingCertificateOptions {
   readonly need: CertificateNeed;
   /** a certificate that the user has configured; it is used if the store has no valid one */
   readonly initial?: CertificatePair;
+  /** creates a client with the bootstrap credentials, to replace a certificate that has expired */
+  readonly bootstrapClient?: () => KubeClient;
   readonly clock: Clock;
   readonly log: Log;
   /** a random number from 0 to 1: the jitter that keeps nodes from renewing at the same time */
@@ -58,7 +60,7 @@ export class RotatingCertificate {
     const { signal } = this.#abort;
     for (let delayMs = retryMsFirst; ; delayMs = Math.min(retryMsMax, delayMs * 2)) {
       try {
-        const pair = await requestCertificate(need, { client, clock, signal });
+        const pair = await this.#request(client);
         await store.write(pair, machineTimeMs(clock));
         this.#pair = pair;
         this.#gotMs = machineTimeMs(clock);
@@ -69,6 +71,17 @@ export class RotatingCertificate {
         log.warn({ use: need.use, error: messageOf(error) }, 'could not get a certificate; trying again');
         await sleep(delayMs, clock, signal);
       }
+    }
+  }
+
+  async #request(client: KubeClient): Promise<CertificatePair> {
+    const { need, clock, bootstrapClient } = this.#options;
+    const hasExpired = this.#pair !== undefined && lifetimeOf(this.#pair).untilMs <= machineTimeMs(clock);
+    const fallback = hasExpired ? bootstrapClient?.() : undefined;
+    try {
+      return await requestCertificate(need, { client: fallback ?? client, clock, signal: this.#abort.signal });
+    } finally {
+      await fallback?.close();
     }
   }
 
