@@ -40,11 +40,23 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
+/** True if a part starts with another line than `file`. Lines have timestamps, so the first one identifies a file. */
+async function isOtherFile(part: string, file: LogFile): Promise<boolean> {
+  for await (const [line] of linesOfPart(part)) {
+    if (line === undefined) continue;
+    const own = Buffer.alloc(line.length);
+    await file.read(own, 0, own.length, 0);
+    return !own.equals(line);
+  }
+  return false;
+}
+
 /** Returns the parts that are newer than the open file; usually none. The open file must have been rotated already. */
-export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
+export async function partsAfter(path: string, { file, older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
-  const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));
-  return later;
+  const [first, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));
+  // the first new part is the open file, unless later rotations have removed that
+  return first !== undefined && (await isOtherFile(first, file)) ? [first, ...later] : later;
 }
 
 /** Yields the lines of a rotated part. A rotation may compress or remove the part at any moment. */

@@ -70,7 +70,7 @@ void t.test('readLog follows a log across rotations, even if it rotates twice be
     if (checks === 1) {
       await rotate('20260102-030406', line(7, '7'));
       await rotate('20260102-030407', line(8, '8'));
-      await writeFile(`${path}.20260102-030406.gz`, gzipSync('not read again'));
+      await writeFile(`${path}.20260102-030406.gz`, gzipSync(line(5, '5') + line(6, 'not read again')));
       await rm(`${path}.20260102-030406`);
     }
     if (checks === 2) await rename(path, `${path}.20260102-030408`); // the runtime has not opened the next file yet
@@ -78,6 +78,20 @@ void t.test('readLog follows a log across rotations, even if it rotates twice be
     return checks < 5;
   };
   t.equal(await read(path, { follow: true, tailLines: 1 }, isRunning), '5 last words 7 last words 8 9');
+});
+
+void t.test('readLog skips no rotated file if the file that it follows was removed', async (t) => {
+  const path = await rotatedLog(t);
+  let checks = 0;
+  const isRunning = async (): Promise<boolean> => {
+    if (++checks > 1) return false;
+    for (const suffix of ['.20260102-030402.gz', '.20260102-030404', '']) await rm(path + suffix);
+    await writeFile(`${path}.20260102-030406.gz`, gzipSync(line(6, '6')));
+    await writeFile(`${path}.20260102-030407`, line(7, '7'));
+    await writeFile(path, line(8, '8'));
+    return true;
+  };
+  t.equal(await read(path, { follow: true, tailLines: 1 }, isRunning), '5 6 7 8');
 });
 
 void t.test('a failed read is not taken for a deleted log, or for a log without rotated files', async (t) => {
