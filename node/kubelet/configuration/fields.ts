@@ -167,7 +167,17 @@ export const withoutEffect: ReadonlySet<string> = new Set([
   'volumeStatsAggPeriod',
 ]);
 
-/** Unsupported fields, with their Kubernetes defaults. Such a field is accepted only if it is set to its default. */
+/** Values that are accepted without an effect: Kubernetes' defaults that do not hold here, and zeros with a meaning. */
+export const valuesWithoutEffect: ReadonlyMap<string, unknown> = new Map<string, unknown>([
+  ['enableDebugFlagsHandler', true],
+  ['enableProfilingHandler', true],
+  ['enableSystemLogHandler', true],
+  ['nodeStatusMaxImages', 0],
+  ['podLogsDir', '/var/log/pods'],
+  ['resolvConf', ''],
+]);
+
+/** Unsupported fields, each with the value that describes this kubelet. It refuses values that neither map has. */
 export const unsupported: ReadonlyMap<string, unknown> = new Map<string, unknown>(
   Object.entries({
     cgroupRoot: '/',

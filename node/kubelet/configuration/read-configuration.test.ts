@@ -1,5 +1,5 @@
 import t from 'tap';
-import { defaultSettings, unsupported } from './fields.ts';
+import { defaultSettings, unsupported, valuesWithoutEffect } from './fields.ts';
 import { readConfiguration, shownSettings } from './read-configuration.ts';
 
 const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
@@ -58,6 +58,7 @@ staticPodPath: /etc/kubernetes/manifests
 void t.test('readConfiguration refuses invalid or unsupported fields, and names them', (t) => {
   const cases: Record<string, [text: string, message: RegExp]> = {
     'a field that is not supported': ['cpuManagerPolicy: static', /^cpuManagerPolicy is not supported/],
+    'another folder for logs': ['podLogsDir: /logs', /^podLogsDir is not supported/],
     'an unknown field': ['maxPod: 3', /^unknown field "maxPod"/],
     'an unknown nested field': ['authentication: { webhoook: {} }', /^unknown field "authentication.webhoook"/],
     'a wrong type': ['maxPods: many', /^maxPods: "many" is not a whole number/],
@@ -79,9 +80,23 @@ void t.test('an unsupported field may be set to its default, and tuning fields a
   t.end();
 });
 
+void t.test('Kubernetes’ defaults and zeros that have no effect here are listed as ignored', async (t) => {
+  const values = {
+    enableDebugFlagsHandler: true,
+    enableProfilingHandler: true,
+    enableSystemLogHandler: true,
+    nodeStatusMaxImages: 0,
+    podLogsDir: '/var/log/pods',
+    resolvConf: '',
+  };
+  for (const [name, value] of Object.entries(values))
+    t.strictSame(readConfiguration(`${head}${name}: ${JSON.stringify(value)}`).ignored, [name]);
+  t.strictSame(readConfiguration(`${head}enableProfilingHandler: false`).ignored, []);
+});
+
 void t.test('an unsupported switch accepts only one value, and failSwapOn is reported as ignored', (t) => {
   for (const [name, accepted] of unsupported) {
-    if (typeof accepted !== 'boolean') continue;
+    if (typeof accepted !== 'boolean' || valuesWithoutEffect.has(name)) continue;
     t.doesNotThrow(() => readConfiguration(`${head}${name}: ${accepted}`), name);
     t.throws(() => readConfiguration(`${head}${name}: ${!accepted}`), { message: /is not supported/ }, name);
   }

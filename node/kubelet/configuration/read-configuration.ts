@@ -4,7 +4,14 @@ import { JsonSyntaxError } from '../../../api/codec/json-scanner.ts';
 import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { checkSettings } from './check-settings.ts';
 import { ConfigurationError, type Field } from './field-kinds.ts';
-import { defaultSettings, fields, unsupported, withoutEffect, type KubeletSettings } from './fields.ts';
+import {
+  defaultSettings,
+  fields,
+  unsupported,
+  valuesWithoutEffect,
+  withoutEffect,
+  type KubeletSettings,
+} from './fields.ts';
 
 export interface ReadConfiguration {
   /** the settings of the file, and defaults for all others */
@@ -71,7 +78,8 @@ export function readConfiguration(source: string): ReadConfiguration {
       if (value === null || value === '' || (value === 0 && unsetIfZero.has(name))) continue;
       settings[name] = (field as Field<unknown>).read(name, value, ignored);
       given.add(name);
-    } else if (withoutEffect.has(name)) {
+    } else if (valuesWithoutEffect.get(name) === value) ignored.push(name);
+    else if (withoutEffect.has(name)) {
       if (!isEmpty(value)) ignored.push(name);
     } else if (!unsupported.has(name)) throw new ConfigurationError(`unknown field "${name}"`);
     else if (!isEmpty(value) && !isDeepStrictEqual(value, unsupported.get(name))) {
