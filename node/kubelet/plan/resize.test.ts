@@ -1,7 +1,9 @@
 import t from 'tap';
 import type { Container, Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import { found } from '../testing/pods.ts';
 import { newRecord } from './pod-record.ts';
-import { allocatedPod, resizeCondition, resizeOf, resizePending } from './resize.ts';
+import { allocatedPod, memoryInUse, resizeCondition, resizeOf, resizePending } from './resize.ts';
 
 const podOf = (...containers: Container[]): Pod => ({ metadata: { name: 'p' }, spec: { containers } });
 const limited = (cpu: string, memory = '1Mi', more: Partial<Container> = {}): Container => ({
@@ -54,6 +56,20 @@ void t.test('a container without a limit inherits its pod’s limit', async (t) 
   t.equal(how(before), undefined);
   t.equal(how({ limits: { cpu: '2', memory: '1Mi' } }), 'update');
   t.equal(how({ limits: { cpu: '1', memory: '2Mi' } }), 'restart');
+});
+
+void t.test('a pod’s memory limit shrinks only to more than its containers use together', async (t) => {
+  const containers = ['a', 'b'].map((name) => found(name, containerState.running));
+  const record = newRecord('u');
+  for (const { id } of containers) record.podResources.set(id, { limits: { memory: '1000' } });
+  const cri = { call: async () => ({ stats: { memory: { workingSetBytes: { value: 300 } } } }) };
+  const errorFor = async (memory: string) => {
+    const spec = { containers: [{ name: 'a' }, { name: 'b' }], resources: { limits: { memory } } };
+    return (await memoryInUse({ pod: { spec }, record }, { sandboxes: [], containers }, cri as never))?.message;
+  };
+  t.equal(await errorFor('601'), undefined);
+  t.match(await errorFor('600'), /set pod memory limit \(600\) below current usage$/);
+  t.match(await errorFor('300'), /set container "a" memory limit \(300\)/);
 });
 
 void t.test('allocatedPod takes the resources from the last granted version, or else from the status', async (t) => {

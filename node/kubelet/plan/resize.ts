@@ -149,27 +149,36 @@ export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amo
   return undefined;
 }
 
+const memoryLimitOf = ({ limits }: ResourceRequirements = {}): number =>
+  amountOf('memory', limits?.['memory'] ?? '0') || Infinity;
+
+const belowUsage = (subject: string, limit: number): ResizePending => ({
+  reason: 'Error',
+  message: `cannot decrease memory limits: attempting to set ${subject} memory limit (${limit}) below current usage`,
+});
+
 /** Returns an error if a new memory limit is below the usage. The kernel would reject it or kill the container. */
 export async function memoryInUse(
   input: ResizeInput,
   observed: ObservedPod,
   cri: CriClient,
 ): Promise<ResizePending | undefined> {
+  const podLimit = memoryLimitOf(input.pod.spec?.resources);
+  let podUsed = 0;
   for (const container of mainAndInit(input.pod.spec)) {
     const found = newestOf(observed, container.name);
     if (found === undefined || !isRunning(found) || resizeOf(input, container, found) !== 'update') continue;
-    const [limit = 0, before = 0] = [
-      within(input.pod.spec?.resources, container.resources),
-      within(podResourcesNow(input, found), resourcesNow(input, container, found)),
-    ].map(({ limits }) => amountOf('memory', limits?.['memory'] ?? '0') || Infinity);
-    if (limit >= before) continue;
+    const ofPod = podResourcesNow(input, found);
+    const limit = memoryLimitOf(within(input.pod.spec?.resources, container.resources));
+    const shrinks = limit < memoryLimitOf(within(ofPod, resourcesNow(input, container, found)));
+    const podShrinks = podLimit < memoryLimitOf(ofPod);
+    if (!shrinks && !podShrinks) continue;
     const used =
       (await cri.call('ContainerStats', { containerId: found.id })).stats.memory?.workingSetBytes?.value ?? 0;
-    if (used < limit) continue;
-    const message = `cannot decrease memory limits: attempting to set container "${container.name}" memory limit (${limit}) below current usage`;
-    return { reason: 'Error', message };
+    if (shrinks && used >= limit) return belowUsage(`container "${container.name}"`, limit);
+    if (podShrinks) podUsed += used;
   }
-  return undefined;
+  return podUsed >= podLimit ? belowUsage('pod', podLimit) : undefined;
 }
 
 export const resizeConditions: ReadonlySet<string> = new Set(['PodResizePending', 'PodResizeInProgress']);
