@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -55,6 +55,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     standIns: join(folder, 'own'),
     isReadOnly: false,
     note: () => {},
+    warn: () => {},
     groups: new Set<number>(),
   };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
@@ -78,6 +79,29 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     ['stolen', /bound to another claim/],
   ];
   for (const [name, message] of refused) await t.rejects(claimedPath(sources, pod, 'v', name, place), { message });
+});
+
+/** Prepares the folder of a `local` volume for a pod with an fsGroup. Returns the warnings and the group's rights. */
+async function mountLocal(folder: string, source: object) {
+  await chmod(folder, 0o700);
+  const sources = {
+    claim: async () => claim('c'),
+    volume: async () => volume('c', { local: { path: folder }, ...source }),
+  };
+  const grouped = { ...pod, spec: { containers: [], securityContext: { fsGroup: process.getgid?.() } } };
+  const reasons: string[] = [];
+  const warn = (_: string, reason: string) => reasons.push(reason);
+  const place = { folder, standIns: folder, isReadOnly: false, note: () => {}, warn };
+  await claimedPath(sources as never, grouped, 'v', 'c', place);
+  return { reasons, isRegrouped: ((await stat(folder)).mode & 0o070) !== 0 };
+}
+
+void t.test('mountOptions of a local folder cause a warning, and `ro` keeps fsGroup from changing it', async (t) => {
+  const folder = t.testdir();
+  const reasons = ['MountOptionsIgnored'];
+  t.strictSame(await mountLocal(folder, {}), { reasons: [], isRegrouped: true });
+  t.strictSame(await mountLocal(folder, { mountOptions: ['noatime'] }), { reasons, isRegrouped: true });
+  t.strictSame(await mountLocal(folder, { mountOptions: ['ro'] }), { reasons, isRegrouped: false });
 });
 
 void t.test('a volume’s folder is found by name, and is not recreated if it is missing', async (t) => {

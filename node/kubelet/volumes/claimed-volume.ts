@@ -28,6 +28,7 @@ export interface MountPlace extends HostPathPlace {
   readonly localVolumes?: LocalVolumes;
   /** the supplemental groups of the pod's containers; `claimedPath` adds the GID from the volume's annotation */
   readonly groups?: Set<number>;
+  readonly warn: (message: string, reason: string) => void;
 }
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
@@ -43,14 +44,19 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
  * Returns the host path of a `local` volume, which is a folder or a device.
  * The volume's files get the pod's fsGroup, unless the volume's root already has that group.
  */
-async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
+async function localPath(pod: Pod, { metadata, spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };
   if (spec?.volumeMode === 'Block') return hostPathOf({ path, type: 'BlockDevice' }, place);
+  const options = spec?.mountOptions ?? [];
   const isDevice = (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
   const found = isDevice
-    ? await mountDevice(path, place.folder, fsType || undefined, spec?.mountOptions)
+    ? await mountDevice(path, place.folder, fsType || undefined, options)
     : await hostPathOf({ path, type: 'Directory' }, place);
-  if (!place.isReadOnly) await applyFsGroup(await realpath(found), pod, 'OnRootMismatch');
+  if (!isDevice && options.length > 0) {
+    const message = `The mountOptions of volume ${metadata?.name} (${options.join()}) have no effect, because it is a folder.`;
+    place.warn(`${message} To prevent writes, set readOnly in the pod.`, 'MountOptionsIgnored');
+  }
+  if (!place.isReadOnly && !options.includes('ro')) await applyFsGroup(await realpath(found), pod, 'OnRootMismatch');
   return found;
 }
 

@@ -43,7 +43,7 @@ export interface VolumeContext {
   /** true if containers are simulated. If so, no tmpfs is mounted, and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
   /** reports a problem with a volume, such as a failed mount */
-  warn(message: string, reason?: string): void;
+  readonly warn: (message: string, reason?: string) => void;
 }
 
 type Files = Map<string, VolumeFile>;
@@ -194,15 +194,15 @@ function unsupported(volume: Volume): string {
 /** Prepares one volume, and resolves with its path on the host. */
 export async function prepareVolume(context: VolumeContext, volume: Volume): Promise<string> {
   const folder = volumeFolderOf(context.podDir, volume.name);
-  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated } = context;
+  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated, groups, warn } = context;
   const claimName = claimNameOf(pod, volume);
   const readonly = volume.persistentVolumeClaim?.readOnly === true;
   const mountCsi: MountCsi | undefined =
     csi && ((found, claim) => csi.publishPersistent(pod, podDir, { volume: found, claim, readonly }));
-  const note = (message: string): void => context.warn(message, 'HostPathNotWritable');
+  const note = (message: string): void => warn(message, 'HostPathNotWritable');
   const place = { standIns, isSimulated, isReadOnly: readonly || !isWritten(pod, volume), note };
   if (claimName !== undefined) {
-    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups: context.groups };
+    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups, warn };
     return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more });
   }
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
