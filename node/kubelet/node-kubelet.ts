@@ -323,6 +323,7 @@ export class NodeKubelet implements Kubelet {
       files: this.#files,
       sources,
       missingImages: this.#missingImages,
+      pods: () => this.#podList(),
       hostIps: familyItems(nodeIp),
       machineMemory: machine.memoryBytes,
       killsWholeContainer:

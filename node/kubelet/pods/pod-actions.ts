@@ -50,6 +50,7 @@ export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
   /** undefined if this node has no CSI drivers */
   readonly csi: CsiVolumes | undefined;
   readonly localVolumes: LocalVolumes;
+  readonly pods: () => readonly Pod[];
   readonly hostIps: readonly string[];
   /** the longest delay between restarts of a crashing container */
   readonly restartDelayMsMax: number;
@@ -220,7 +221,7 @@ export class PodActions {
   }
 
   async #mountVolumes(record: PodRecord): Promise<void> {
-    const { files, sources, node, simulates, clock, csi, localVolumes } = this.#options;
+    const { files, sources, node, simulates, clock, csi, localVolumes, pods } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
     const event = this.#eventsOf(pod);
@@ -228,7 +229,8 @@ export class PodActions {
     const podDir = files.podDir(record.uid);
     const isSimulated = simulates(pod);
     const context = { pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, localVolumes, warn };
-    record.volumes = await mountVolumes({ ...context, standIns: files.standIns, groups: record.volumeGroups });
+    const more = { standIns: files.standIns, groups: record.volumeGroups, nodePods: { pods, files } };
+    record.volumes = await mountVolumes({ ...context, ...more });
     if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
     else {
       const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);

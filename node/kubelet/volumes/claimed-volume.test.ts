@@ -15,6 +15,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { claimedPath } from './claimed-volume.ts';
 import { LocalVolumes } from './local-volumes.ts';
+import { mountVolumes } from './volumes.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 
 const pod: Pod = { metadata: { name: 'p', namespace: 'ns' } };
@@ -102,6 +103,35 @@ void t.test('mountOptions of a local folder cause a warning, and `ro` keeps fsGr
   t.strictSame(await mountLocal(folder, {}), { reasons: [], isRegrouped: true });
   t.strictSame(await mountLocal(folder, { mountOptions: ['noatime'] }), { reasons, isRegrouped: true });
   t.strictSame(await mountLocal(folder, { mountOptions: ['ro'] }), { reasons, isRegrouped: false });
+});
+
+const skip = process.getuid?.() !== 0 && 'needs root';
+void t.test('fsGroup changes a local volume only while no other pod has mounted it', { skip }, async (t) => {
+  const top = t.testdir({ data: {} });
+  const path = join(top, 'data');
+  const sources = { claim: async () => claim('c'), volume: async () => volume('c', { local: { path } }) };
+  const podWith = (fsGroup: number): Pod => ({
+    metadata: { namespace: 'ns', uid: `${fsGroup}` },
+    spec: {
+      securityContext: { fsGroup },
+      containers: [{ name: 'c', volumeMounts: [{ name: 'v', mountPath: '/v' }] }],
+      volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }],
+    },
+  });
+  const first = podWith(1001);
+  const second = podWith(2002);
+  const nodePods = { pods: () => [first, second], files: { podDir: (uid: string) => join(top, uid) } };
+  const mount = async (own: Pod) => {
+    const reasons: string[] = [];
+    const warn = (_: string, reason: string) => reasons.push(reason);
+    const podDir = nodePods.files.podDir(own.metadata?.uid ?? '');
+    await mountVolumes({ pod: own, podDir, standIns: top, sources, nodePods, warn } as never);
+    return [(await stat(path)).gid, ...reasons];
+  };
+  t.strictSame(await mount(first), [1001], 'a pod that has not mounted the volume does not count');
+  t.strictSame(await mount(second), [1001, 'AlreadyMountedVolume']);
+  first.status = { phase: 'Succeeded' };
+  t.strictSame(await mount(second), [2002]);
 });
 
 void t.test('a volume’s folder is found by name, and is not recreated if it is missing', async (t) => {

@@ -28,6 +28,8 @@ export interface MountPlace extends HostPathPlace {
   readonly localVolumes?: LocalVolumes;
   /** the supplemental groups of the pod's containers; `claimedPath` adds the GID from the volume's annotation */
   readonly groups?: Set<number>;
+  /** true if another pod on this node has mounted the volume */
+  readonly isShared?: boolean;
   readonly warn: (message: string, reason: string) => void;
 }
 
@@ -42,7 +44,7 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
 
 /**
  * Returns the host path of a `local` volume, which is a folder or a device.
- * The volume's files get the pod's fsGroup, unless the volume's root already has that group.
+ * The volume's files get the pod's fsGroup, unless the volume's root already has that group or another pod uses them.
  */
 async function localPath(pod: Pod, { metadata, spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };
@@ -56,7 +58,14 @@ async function localPath(pod: Pod, { metadata, spec }: PersistentVolume, place: 
     const message = `The mountOptions of volume ${metadata?.name} (${options.join()}) have no effect, because it is a folder.`;
     place.warn(`${message} To prevent writes, set readOnly in the pod.`, 'MountOptionsIgnored');
   }
-  if (!place.isReadOnly && !options.includes('ro')) await applyFsGroup(await realpath(found), pod, 'OnRootMismatch');
+  const group = pod.spec?.securityContext?.fsGroup;
+  if (group === undefined || place.isReadOnly || options.includes('ro')) return found;
+  const { gid } = await stat(found);
+  if (!place.isShared) await applyFsGroup(await realpath(found), pod, 'OnRootMismatch');
+  else if (gid !== group) {
+    const message = `The requested fsGroup is ${group}, but the volume ${metadata?.name} has GID ${gid}.`;
+    place.warn(`${message} The volume may not be shareable.`, 'AlreadyMountedVolume');
+  }
   return found;
 }
 

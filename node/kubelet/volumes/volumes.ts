@@ -24,7 +24,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import { configMapData, secretData, type PodSources } from '../sources/pod-sources.ts';
 import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
-import { isExternal, saveVolumePaths, volumeFolderOf } from '../volume-paths.ts';
+import { isExternal, isMountedByOthers, saveVolumePaths, volumeFolderOf, type NodePods } from '../volume-paths.ts';
 
 export interface VolumeContext {
   readonly pod: Pod;
@@ -38,6 +38,7 @@ export interface VolumeContext {
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
   readonly localVolumes?: LocalVolumes;
+  readonly nodePods?: NodePods;
   /** an output: the GIDs from the annotations of persistent volumes are added to this set */
   readonly groups?: Set<number>;
   /** true if containers are simulated. If so, no tmpfs is mounted, and a hostPath without a type is not created */
@@ -194,7 +195,7 @@ function unsupported(volume: Volume): string {
 /** Prepares one volume, and resolves with its path on the host. */
 export async function prepareVolume(context: VolumeContext, volume: Volume): Promise<string> {
   const folder = volumeFolderOf(context.podDir, volume.name);
-  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated, groups, warn } = context;
+  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated, groups, nodePods, warn } = context;
   const claimName = claimNameOf(pod, volume);
   const readonly = volume.persistentVolumeClaim?.readOnly === true;
   const mountCsi: MountCsi | undefined =
@@ -202,7 +203,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   const note = (message: string): void => warn(message, 'HostPathNotWritable');
   const place = { standIns, isSimulated, isReadOnly: readonly || !isWritten(pod, volume), note };
   if (claimName !== undefined) {
-    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups, warn };
+    const isShared = nodePods && isMountedByOthers(pod, claimName, nodePods);
+    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups, isShared, warn };
     return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more });
   }
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
