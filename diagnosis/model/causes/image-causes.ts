@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
-import { bad, causeByRules, guess, lastEvent, warning, type Cause, type Rule } from './cause.ts';
+import { conditionOf, type AnyObject } from '../object.ts';
+import { bad, causeByRules, guess, warning, type Cause, type Rule } from './cause.ts';
 import { firstCause, missingCause, namespaceOf, abbreviatedList, type ClusterView } from './cluster-view.ts';
 
 const loadAdvice = 'In Kuorum, `kuorum image load` adds an image from this machine.';
@@ -87,15 +87,14 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
 
 /**
  * Reports a pod that Kuorum simulates because its image is missing and no registry has answered yet. Such a pod looks
- * ready, but its programs do not run.
+ * ready, but its programs do not run. A pod that is simulated on purpose does not have the condition.
  */
-export function simulationCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  const event = lastEvent(cluster.events(pod), 'Simulated');
-  if (event === undefined || !isOfSimulatedRuntime(pod.status?.containerStatuses?.[0]?.containerID ?? ''))
-    return undefined;
+export function simulationCause(pod: Pod): Cause | undefined {
+  const condition = conditionOf(pod as AnyObject, 'kuorum.dev/Simulated');
+  if (condition?.status !== 'True') return undefined;
   return warning(
     'is only simulated: its image is not on the node, and no registry answers',
-    event.message,
+    `The pod is simulated: ${condition.message}.`,
     `Check the image's name and tag. ${loadAdvice}`,
     { field: 'spec.containers' },
   );

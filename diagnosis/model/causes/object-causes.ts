@@ -7,6 +7,7 @@ import { bad, note, unknownId, downgradeToNote, warning, type Cause } from './ca
 import { apiServiceCause, nodeCause, policyBindingCause, roleBindingCause, webhookCause } from './cluster-causes.ts';
 import { msSince, type ClusterView } from './cluster-view.ts';
 import { deletionCause } from './deletion-cause.ts';
+import { simulationCause } from './image-causes.ts';
 import { cronJobCause, isSuperseded, jobCause } from './job-causes.ts';
 import { policyCause } from './network-policies.ts';
 import { podCause } from './pod-causes.ts';
@@ -66,8 +67,9 @@ const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
   if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
-  if ((podSizeCause((object as Pod).spec) ?? resizeCause(object as Pod)) !== undefined) return true;
-  return allContainerStatuses(object as Pod).some(({ restartCount }) => restartCount > 0);
+  const pod = object as Pod;
+  if ((podSizeCause(pod.spec) ?? resizeCause(pod) ?? simulationCause(pod)) !== undefined) return true;
+  return allContainerStatuses(pod).some(({ restartCount }) => restartCount > 0);
 }
 
 /** Estimates from an object's fields the time at which it broke. */

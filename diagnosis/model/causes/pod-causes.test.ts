@@ -547,3 +547,10 @@ void t.test('a finalizer is not blamed while a deleted pod waits for a node that
   t.strictSame(await subjectsWith(30), ['n1']);
   t.strictSame(await subjectsWith(0), ['n1', 'web-1'], 'after a forced deletion, only the finalizer keeps the pod');
 });
+
+void t.test('a pod that is simulated for lack of its image is reported after its event has expired', async (t) => {
+  const pod = healthy({ containerID: 'kuorum-embedded://1' });
+  t.strictSame(await verdictsOn(pod), [], 'simulated on purpose');
+  pod.status?.conditions?.push({ type: 'kuorum.dev/Simulated', status: 'True', reason: 'ImagesMissing' });
+  t.match(await verdictsOn(pod), [/^wait is only simulated/]);
+});

@@ -203,9 +203,7 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   // a container's last exit does not matter while a volume keeps it from starting again
   const unmounted = pod.status?.containerStatuses?.some(({ state }) => !state?.running) && mountCause(pod, cluster);
   if (unmounted) return unmounted;
-  return (
-    containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? resizeCause(pod) ?? simulationCause(pod, cluster)
-  );
+  return containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? resizeCause(pod) ?? simulationCause(pod);
 }
 
 /**
