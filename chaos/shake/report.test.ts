@@ -29,3 +29,10 @@ void t.test('the JUnit report begins with the cases that did not run, and includ
   const text = junitReport({ ...resultOf(passed, notRun), warnings: ['a <warning>'] }, 'kuorum');
   t.match(text, /skipped="1".*name="notRun" value="1".*name="down:1".*name="crash:1".*a &\S+warning/s);
 });
+
+void t.test('a run in which no fault was triggered has tested nothing', async (t) => {
+  const notReached: ShakePlan = { ...passed, outcome: 'not reached' };
+  t.match(summary(resultOf(notReached)), /\nNothing was tested: the operator did not make/);
+  t.match(summary(resultOf(notReached, notRun)), /\nNothing was tested/);
+  t.match(summary(resultOf(notReached, passed)), /\nNo findings\.$/);
+});

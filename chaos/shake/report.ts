@@ -21,9 +21,15 @@ function notRunText({ notRun, plans }: ShakeResult): string | undefined {
   return notRun === 0 ? undefined : `${notRun} of ${counted(plans.length, 'case')} did not run.`;
 }
 
-function verdictText({ notRun, findings, plans }: ShakeResult): string {
+/** True if any case has passed or failed. */
+export const hasTested = ({ plans }: ShakeResult): boolean =>
+  plans.some(({ outcome }) => outcome === 'passed' || outcome === 'failed');
+
+function verdictText(result: ShakeResult): string {
+  const { notRun, findings, plans } = result;
   if (findings.length > 0) return `${counted(findings.length, 'finding')}${notRun > 0 ? ' so far' : ''}:`;
   if (notRun === plans.length) return 'Nothing was tested: the run ended before any case had a result.';
+  if (!hasTested(result)) return 'Nothing was tested: the operator did not make the writes that trigger the faults.';
   return notRun > 0 ? `No findings in the other ${plans.length - notRun}.` : 'No findings.';
 }
 

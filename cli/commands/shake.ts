@@ -14,7 +14,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
-import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';
+import { findingDetails, hasTested, junitReport, summary } from '../../chaos/shake/report.ts';
 import { shake, type ShakeSettings } from '../../chaos/shake/shake.ts';
 import { readScenario, stepFilesIn } from '../../chaos/shake/steps.ts';
 import { colors as pc } from '../colors.ts';
@@ -151,7 +151,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
     if (junit !== undefined) writeFileSync(junit, junitReport(result, commandName()));
     if (json !== undefined) writeFileSync(json, `${JSON.stringify(result, null, 2)}\n`);
     if (result.findings.length > 0) return 1;
-    return signal.aborted || result.notRun === result.plans.length ? couldNotRun : 0;
+    return signal.aborted || !hasTested(result) ? couldNotRun : 0;
   } finally {
     if (recordings === undefined && readdirSync(folder).length === 0) rmdirSync(folder);
   }
