@@ -65,8 +65,8 @@ export interface ShakePlan {
    */
   readonly durationMs: number;
   /**
-   * A difference that appeared in the case's first run, if no time was left to confirm it with a second run. Set only
-   * if the outcome is `not run`.
+   * A difference that appeared in the case's first run, but is not a finding: no time was left for a second run (the
+   * outcome is `not run`), or the second run did not show it.
    */
   readonly unconfirmed?: string;
 }

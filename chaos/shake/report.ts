@@ -33,6 +33,13 @@ function verdictText(result: ShakeResult): string {
   return notRun > 0 ? `No findings in the other ${plans.length - notRun}.` : 'No findings.';
 }
 
+function seenOnce(but: string, plans: readonly ShakePlan[]): string[] {
+  const lines = plans
+    .slice(0, differencesMax)
+    .map(({ unconfirmed, id }) => `  ${unconfirmed} (--plan ${shellQuote(id)})`);
+  return lines.length === 0 ? [] : [`Seen once, but ${but}:`, ...lines];
+}
+
 export function summary(result: ShakeResult): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const count = (outcome: ShakePlan['outcome']): number => plans.filter((each) => each.outcome === outcome).length;
@@ -47,8 +54,14 @@ export function summary(result: ShakeResult): string {
     warnings.length > 0 && 'The runs without faults had warnings. Code that those runs did not reach is not tested.',
     verdictText(result),
     ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'case')})`),
-    unconfirmed.length > 0 && 'Seen once, but not confirmed before the end:',
-    ...unconfirmed.slice(0, differencesMax).map((each) => `  ${each.unconfirmed} (--plan ${shellQuote(each.id)})`),
+    ...seenOnce(
+      'not confirmed before the end',
+      unconfirmed.filter(({ outcome }) => outcome === 'not run'),
+    ),
+    ...seenOnce(
+      'not when the case ran again',
+      unconfirmed.filter(({ outcome }) => outcome !== 'not run'),
+    ),
   ]
     .filter(Boolean)
     .join('\n');

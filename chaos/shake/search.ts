@@ -204,9 +204,13 @@ export class Search {
     const outcome = verdict(run, this.#settings.timing.settleMs);
     const isNewFinding = outcome === 'failed' && !this.#findings.has(symptomOf(run.mismatch!));
     if (!isNewFinding) rmSync(this.#settings.recordingOf(testCase.id), { force: true });
-    if (outcome === 'slow') this.#slow.add(sort);
-    if (outcome === 'failed') this.#fail(testCase, run.mismatch!);
-    else this.#decide(testCase, outcome === 'slow' ? 'passed' : outcome);
+    if (outcome === 'failed') return this.#fail(testCase, run.mismatch!);
+    const { symptom, text, isFinal } = first.differences[0]!;
+    // a longer wait does not explain damage that cannot be undone
+    const isSlow = outcome === 'slow' && !isFinal;
+    if (isSlow) this.#slow.add(sort);
+    const isExplained = isSlow || this.#byChance.has(symptom);
+    this.#decide(testCase, outcome === 'slow' ? 'passed' : outcome, isExplained ? undefined : text);
   }
 
   /**
@@ -263,7 +267,8 @@ export class Search {
     if (!this.#isOver) onFinding(finding);
   }
 
-  #decide(testCase: TestCase, outcome: ShakePlan['outcome']): void {
-    this.#outcomes.set(testCase, { outcome, durationMs: this.#outcomes.get(testCase)!.durationMs });
+  #decide(testCase: TestCase, outcome: ShakePlan['outcome'], unconfirmed?: string): void {
+    const { durationMs } = this.#outcomes.get(testCase)!;
+    this.#outcomes.set(testCase, { outcome, durationMs, ...(unconfirmed !== undefined && { unconfirmed }) });
   }
 }
