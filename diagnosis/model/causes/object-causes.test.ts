@@ -335,3 +335,21 @@ void t.test('a claim has grown once its capacity reaches its request, in any not
     t.equal((await problemsIn([grown, failed])).length, problems, storage);
   }
 });
+
+void t.test('an old workload that lacks a pod is unready only since its status changed', async (t) => {
+  const kinds = [
+    'apps/v1/StatefulSet',
+    'apps/v1/DaemonSet',
+    'apps/v1/ReplicaSet',
+    'apps/v1/Deployment',
+    'batch/v1/Job',
+  ];
+  const expected = { 2: 'is not ready yet', 600: 'has not been ready for 10m, cause unknown' };
+  for (const kind of kinds) {
+    for (const [seconds, what] of Object.entries(expected)) {
+      const managedFields = [{ time: ago(3600) }, { subresource: 'status', time: ago(Number(seconds)) }];
+      const [problem] = await problemsIn([objectOf(kind, 'db', { metadata: { managedFields } })]);
+      t.strictSame([problem?.cause.what, problem?.since], [what, ago(Number(seconds))], kind);
+    }
+  }
+});

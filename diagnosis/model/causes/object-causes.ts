@@ -75,7 +75,10 @@ export function needsCheck(object: AnyObject): boolean {
 /** Estimates from an object's fields the time at which it broke. */
 export function brokenSince(object: AnyObject): string {
   const { deletionTimestamp, creationTimestamp, managedFields = [] } = object.metadata ?? {};
-  const written = managedFields.filter(({ subresource }) => subresource !== 'status').map(({ time }) => time ?? '');
+  // no condition says when a workload lost a pod, but its status is written only when it changes
+  const isWorkload = checks[typeOf(object)] === workloadCause || typeOf(object) === 'batch/Job';
+  const writes = managedFields.filter(({ subresource }) => isWorkload || subresource !== 'status');
+  const written = writes.map(({ time }) => time ?? '');
   const reported = faultyCondition(object)?.lastTransitionTime ?? '';
   const changed = Date.parse(reported) > 0 ? reported : undefined;
   return deletionTimestamp ?? changed ?? written.sort().at(-1) ?? creationTimestamp ?? '';
