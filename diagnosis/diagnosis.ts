@@ -112,7 +112,8 @@ async function findingOf(
   const cluster = new RecordView(record, knows, nowMs);
   const pod = first.kind === 'pods' ? cluster.get<Pod>('pods', first.namespace, first.name) : undefined;
   const read = log === undefined ? [] : await lastLines(client, first, log, readLinesMax).catch(() => []);
-  const { lines = read, mistake } = pod ? await inspectContainer(client, cluster, pod, problem.cause, read) : {};
+  const inspection = pod && (await inspectContainer(client, cluster, pod, problem.cause, read));
+  const { lines = read, mistake, hide = (text: string) => text } = inspection ?? {};
   const cause = withMistake(problem.cause, mistake);
   const top = record.objects.get(subject.uid);
   const isOwn = first.uid === subject.uid;
@@ -125,14 +126,14 @@ async function findingOf(
     ...named(record, subject),
     severity: severities[cause.level],
     what: cause.what,
-    why: cause.why,
+    why: hide(cause.why),
     advice: cause.advice,
     field,
     since,
     isCauseKnown: cause.id !== unknownId && cause.isVague !== true,
     isGuess: isGuess(cause.advice),
     affected: broken.map((link) => named(record, link)),
-    events: record.events.about(first.uid),
+    events: record.events.about(first.uid).map((event) => ({ ...event, message: hide(event.message) })),
     log: log && { pod: first.name, container: log.container, lines: excerptOfLog(lines, logLinesMax) },
   };
 }

@@ -16,6 +16,8 @@ const timeoutMs = 5000;
 /** Secret values shorter than this are not redacted, because they would match parts of too many ordinary words. */
 const hiddenLengthMin = 4;
 
+type Hide = (text: string) => string;
+
 const decoded = (data: Readonly<Record<string, string>> = {}): [string, string][] =>
   Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]);
 
@@ -43,9 +45,17 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
   return lines.map((line) => values.reduce((text, value) => text.replaceAll(value, '(hidden)'), line));
 }
 
+/** Returns a function that redacts the parts of a text that quote one of `outputs`, and leaves other words alone. */
+function hiderOf(outputs: readonly ({ message?: string } | undefined)[], sources: readonly Source[]): Hide {
+  const quotes = outputs.flatMap((each) => each?.message?.trim() || []).sort((a, b) => b.length - a.length);
+  const hidden = withoutSecrets(quotes, sources);
+  return (text) => quotes.reduce((rest, quote, i) => rest.replaceAll(quote, () => hidden[i]!), text);
+}
+
 /**
  * Searches a failing container's log, ConfigMaps and Secrets for a configuration error that explains the failure.
- * It never returns the Secrets' values, and redacts them from the returned log lines.
+ * It never returns the Secrets' values, and redacts them from the returned log lines. `hide` redacts them from a text
+ * that quotes the container's termination message or the output of its probes.
  */
 export async function inspectContainer(
   client: KubeClient,
@@ -53,13 +63,14 @@ export async function inspectContainer(
   pod: Pod,
   { log, field = '' }: Pick<Cause, 'log' | 'field'>,
   logged: readonly string[],
-): Promise<{ readonly lines: readonly string[]; readonly mistake?: Mistake }> {
+): Promise<{ readonly lines: readonly string[]; readonly mistake?: Mistake; readonly hide?: Hide }> {
   const [container, path = ''] =
     containersIn(pod.spec).find(([{ name }, at]) =>
       log ? name === log.container : `${field}.`.startsWith(`${at}.`),
     ) ?? [];
   const { state, lastState } = allContainerStatuses(pod).find(({ name }) => name === container?.name) ?? {};
-  const refusal = [state?.waiting, state?.terminated, lastState?.terminated].find((each) =>
+  const states = [state?.waiting, state?.terminated, lastState?.terminated];
+  const refusal = states.find((each) =>
     /^(StartError|ContainerCannotRun|(Run|Create)ContainerError)$/.test(each?.reason ?? ''),
   )?.message;
   if (container === undefined || (log === undefined && refusal === undefined)) return { lines: logged };
@@ -78,5 +89,7 @@ export async function inspectContainer(
   const sources = (await Promise.all(reads)).flat();
   const lines = withoutSecrets(logged, sources);
   const said = log === undefined ? withoutSecrets([refusal ?? ''], sources) : lines;
-  return { lines, mistake: findMistake({ pod, container, path, lines: said, sources, cluster }, log !== undefined) };
+  const mistake = findMistake({ pod, container, path, lines: said, sources, cluster }, log !== undefined);
+  const probes = cluster.events(pod, container.name).filter(({ reason }) => reason === 'Unhealthy');
+  return { lines, mistake, hide: hiderOf([...states, ...probes], sources) };
 }

@@ -386,3 +386,19 @@ void t.test('diagnose does not blame a mount for an error about a similar path',
         path,
       );
 });
+
+void t.test("a Secret's value is hidden in a termination message and in the output of a probe", async (t) => {
+  const { container, objects = [] } = secret('hunter2');
+  const crash = { container, objects, status: ended(1, { message: 'bad dsn u:hunter2@db\n' }) };
+  const probe = {
+    ...probed(''),
+    container: { ...container, readinessProbe: { exec: { command: ['check'] } } },
+    objects: [...objects, eventOf('Pod/web', 'Unhealthy', 'Readiness probe failed: bad dsn u:hunter2@db')],
+  };
+  for (const each of [crash, probe]) {
+    const [finding] = await findingsOf(each);
+    t.match(finding?.why, /bad dsn u:\(hidden\)@db/);
+    t.notMatch(JSON.stringify(finding), /hunter2/);
+  }
+  t.match((await findingsOf(secret('container')))[0]?.why, /^The container "app" ended/, 'other words stay');
+});
