@@ -402,3 +402,18 @@ void t.test("a Secret's value is hidden in a termination message and in the outp
   }
   t.match((await findingsOf(secret('container')))[0]?.why, /^The container "app" ended/, 'other words stay');
 });
+
+void t.test('the advice to add a variable is certain only if the log speaks of the environment', async (t) => {
+  const none = 'Its last log lines usually name the reason.';
+  const cases = {
+    'ReferenceError: MAX_RETRIES is not defined': none,
+    "NameError: name 'BASE_DIR' is not defined": none,
+    "KeyError: 'NAME'": none,
+    'error: HTTPS required': none,
+    "KeyError: 'DB_URL'": 'A guess: add DB_URL to env.',
+    'TOKEN must be set': 'A guess: add TOKEN to env.',
+    "    name = os.environ['NAME']\nKeyError: 'NAME'": 'Add NAME to env.',
+    'run.sh: line 3: TOKEN: unbound variable': 'Add TOKEN to env.',
+  };
+  for (const [log, advice] of Object.entries(cases)) t.equal((await findingsOf({ log }))[0]?.advice, advice, log);
+});

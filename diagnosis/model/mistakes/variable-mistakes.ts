@@ -38,11 +38,14 @@ const absences = [
   String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
 ].map((text) => new RegExp(text));
 
+/** Words which show that a log line is about the environment, rather than a constant, a key or a protocol. */
+const environmentWords = /\b(get)?env|unbound variable|parameter (null or )?not set/i;
+
 /** Reports each unset or empty environment variable that the failing container's log complains about. */
 export function absenceMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const names = suspect.lines
-    .filter((line) => !/warn|default|skip/i.test(line))
+    .filter((line) => !/warn|default|skip|ReferenceError|NameError/i.test(line))
     .flatMap((line) => absences.flatMap((pattern) => pattern.exec(line)?.[1] ?? []));
   const hasUnreadSource = (suspect.container.envFrom ?? []).some(({ configMapRef, secretRef }) => {
     const { name, optional } = secretRef ?? configMapRef ?? {};
@@ -53,13 +56,17 @@ export function absenceMistakes(suspect: Suspect): Mistake[] {
     if (set?.value === '')
       return { why: `The variable ${name}${originOf(set)} is empty.`, advice: 'Give it a value.', field: set.field };
     if (set !== undefined || hasUnreadSource) return [];
+    const mentions = suspect.lines.filter((line) => line.includes(name)).join('\n');
+    const isCertain = environmentWords.test(mentions);
+    if (!isCertain && !name.includes('_') && !/\b(un)?set\b|\bvar/i.test(mentions)) return [];
     const similar = closest(
       name,
       variables.map((each) => each.name),
     );
+    const advice = similar ? `Rename ${similar}, or add ${name} to env.` : `Add ${name} to env.`;
     return {
-      why: `The program needs the variable ${name}, which the pod does not set.${similar ? ` The pod sets ${similar}.` : ''}`,
-      advice: similar ? guess(`Rename ${similar}, or add ${name} to env.`) : `Add ${name} to env.`,
+      why: `${isCertain ? 'The' : 'It seems that the'} program needs the variable ${name}, which the pod does not set.${similar ? ` The pod sets ${similar}.` : ''}`,
+      advice: isCertain && !similar ? advice : guess(advice),
       field: variables.find((each) => each.name === similar)?.field ?? `${suspect.path}.env`,
     };
   });
