@@ -159,9 +159,11 @@ class ChaosRun {
     const { cluster, sampler, progress, signal } = this.run;
     const isOwn = cluster.network !== undefined;
     if (isOwn && signal.aborted) return [];
+    const hitNodes = (): string[] =>
+      cluster.nodeNames.filter((name) => runner.records.some(({ victims }) => victims.includes(name)));
     const awaited = (): string =>
       [...new Set([...runner.activeVictims, ...cluster.names.filter((name) => !sampler.serves(name))])].join(', ') ||
-      'the Kubernetes API';
+      ['the Kubernetes API', ...hitNodes()].join(' or ');
     const note = (): void =>
       progress(
         runner.activeVictims.length > 0
@@ -169,7 +171,7 @@ class ChaosRun {
           : `waiting for ${awaited()} to work again`,
       );
     const notes = setInterval(note, waitingNoteMs);
-    const healed = faults.then(() => this.run.untilServing());
+    const healed = faults.then(() => this.run.untilServing(cluster.names, hitNodes()));
     const gaveUp = untilAborted(signal).then(() => pause(isOwn ? 0 : healWithinMs));
     const isHealthy = await Promise.race([healed, gaveUp])
       .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)))

@@ -1,4 +1,6 @@
+import { isReady } from '../api/meta/conditions.ts';
 import { systemClock } from '../base/clock.ts';
+import { nodes } from '../client/resources.ts';
 import type { KubeClient } from '../client/types.ts';
 import { adminClient } from '../cluster/cluster.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
@@ -74,13 +76,19 @@ export class Run {
     this.sampler.forgetPast();
   }
 
-  /** Waits until these replicas have a leader and the Kubernetes API is ready. Resolves with false after a minute. */
-  async untilServing(names = this.cluster.names): Promise<boolean> {
+  /**
+   * Waits until these replicas have a leader, and the Kubernetes API and these nodes are ready. Resolves with false
+   * after a minute.
+   */
+  async untilServing(names = this.cluster.names, nodeNames: readonly string[] = []): Promise<boolean> {
     const sinceMs = this.nowMs();
     const rest = RestClient.of(this.cluster.layout.kubeconfig);
     const isServing = async (): Promise<boolean> =>
       names.every((name) => this.sampler.serves(name, sinceMs)) &&
-      (await rest.request('GET', '/readyz', { timeoutMs: readyzMs })).status === 200;
+      (await rest.request('GET', '/readyz', { timeoutMs: readyzMs })).status === 200 &&
+      (await Promise.all(nodeNames.map((name) => this.client.resource(nodes).get(name)))).every((node) =>
+        isReady(node),
+      );
     const isBack = await until(isServing, recoveryMs);
     await rest.close();
     return isBack;

@@ -69,8 +69,27 @@ void t.test('an interruption ends a node fault even if the API does not answer',
     resume: async () => events.push('resume'),
   };
   const client = { resource: () => ({ list }) };
-  const run = { scenario, cluster, client, sampler: {}, signal, nowMs: () => 0, tell: () => {} };
+  const run = { scenario, cluster, client, sampler: {}, signal, nowMs: () => 0, tell: () => {}, untilServing() {} };
   const runner = new FaultRunner(run as unknown as Run, { required: [], signal });
   await runner.run(drawSchedule(scenario, 1, seededRandom(1)), 0, Infinity);
   t.strictSame(events.slice(0, 2), ['pause', 'resume']);
+});
+
+void t.test('a node is not said to be back while it is not ready', async (t) => {
+  const scenario = parseScenario('faults: [{fault: node-pause, target: node-1, duration: 0s}]', 'my.yaml', '.');
+  const { signal } = new AbortController();
+  const told: string[] = [];
+  const run = {
+    scenario,
+    cluster: { names: [], nodeNames: ['node-1'], layout: { config: { timeouts: {} } }, pause() {}, resume() {} },
+    client: { resource: () => ({ list: async () => ({ items: [] }) }) },
+    sampler: {},
+    signal,
+    nowMs: () => 0,
+    tell: (_: string, text: string) => told.push(text),
+    untilServing: async (_: string[], nodes: string[]) => !nodes.includes('node-1'),
+  };
+  const runner = new FaultRunner(run as unknown as Run, { required: [], signal });
+  await runner.run(drawSchedule(scenario, 1, seededRandom(1)), 0, Infinity);
+  t.equal(told.at(-1), 'node-1 is not back yet');
 });

@@ -186,7 +186,8 @@ export class FaultRunner {
     const { cluster, tell } = this.#run;
     if (problem !== undefined) return tell('fault', `${fault} went wrong: ${problem}`);
     const replicas = victims.filter((name) => cluster.names.includes(name));
-    const isBack = replicas.length === 0 || (await this.#run.untilServing(replicas));
+    const nodes = faultKindOf(fault).hits === 'node' ? victims : [];
+    const isBack = replicas.length + nodes.length === 0 || (await this.#run.untilServing(replicas, nodes));
     const state = `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} ${isBack ? 'back' : 'not back yet'}`;
     tell('fault', faultKindOf(fault).verb === undefined && isBack ? `end of ${fault} (${detail})` : state);
   }
