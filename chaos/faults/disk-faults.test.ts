@@ -2,7 +2,7 @@ import t from 'tap';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { InjectionContext } from './injector.ts';
 import type { ScheduledFault } from './scheduled-fault.ts';
-import { fullDisk } from './disk-faults.ts';
+import { crashAt, fullDisk } from './disk-faults.ts';
 import { partition, resetLinks, slowLink } from './network-faults.ts';
 
 /** Returns a fake cluster. Its member hits the fault point `hits` times, and exits if `ends` is true. */
@@ -25,7 +25,6 @@ function clusterOf(hits: number, ends: boolean) {
 
 const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegExp | undefined, done: string[]]>> = {
   'exits and gives the reason': [1, true, undefined, ['started']],
-  'writes nothing during the fault': [0, false, undefined, ['forgiven']],
   'keeps running after the error': [2, false, /replica-1 kept running after ENOSPC at /, ['killed', 'started']],
 };
 
@@ -40,6 +39,15 @@ for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
     t.strictSame(done, expected);
   });
 }
+
+void t.test('a disk fault or crash that never triggers is left out, and the member keeps running', async (t) => {
+  for (const inject of [fullDisk, crashAt]) {
+    const { cluster, done } = clusterOf(0, false);
+    const context = { cluster, victims: ['replica-1'], scheduled: { strength: 0 } } as unknown as InjectionContext;
+    await t.rejects(inject(context), { name: /^NotNowError$/, message: 'replica-1 did not reach raftBeforeSave' });
+    t.strictSame(done, ['forgiven']);
+  }
+});
 
 void t.test('a partition stays in effect while another fault on the same link begins and ends', async (t) => {
   for (const other of [partition, slowLink, resetLinks]) {

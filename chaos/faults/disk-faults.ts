@@ -1,4 +1,4 @@
-import { victimOf, notNow, type Inject, type Injected, type InjectionContext } from './injector.ts';
+import { NotNowError, victimOf, notNow, type Inject, type Injected, type InjectionContext } from './injector.ts';
 
 /** How long to wait for a member to exit. A graceful shutdown can take eight seconds, so this must be longer. */
 const diskTimeoutMs = 12_000;
@@ -9,6 +9,13 @@ export const arm = (
   point: string,
   terms: string | undefined,
 ): Promise<void> => cluster.faultPoint(victim, point, terms).catch(notNow);
+
+/** Postpones a fault that never triggered: the member tried no write, for example because it is cut off. */
+async function withdraw(injection: InjectionContext, victim: string, point: string): Promise<never> {
+  await arm(injection, victim, point, undefined).catch(() => {});
+  if (injection.cluster.isRunning(victim)) injection.cluster.forgiveEnd(victim);
+  throw new NotNowError(`${victim} did not reach ${point}`);
+}
 
 /** Delays every fdatasync of the Raft log, until the fault is healed or the process restarts. */
 export const slowDisk: Inject = async (injection) => {
@@ -34,21 +41,15 @@ const refusing =
     let ended = await cluster.ended(victim, diskTimeoutMs);
     const isHit = !ended && (await cluster.faultHits(victim, point).catch(() => hitsBefore)) > hitsBefore;
     if (isHit) ended = await cluster.ended(victim, diskTimeoutMs); // the write may have failed just now
+    else if (!ended) return withdraw(injection, victim, point);
     const logTail = cluster.logTail(victim, 20);
     return {
       detail: `${code} at ${point}`,
       heal: async () => {
-        if (!ended && isHit) {
+        if (!ended) {
           await cluster.kill(victim);
           cluster.start(victim);
           return `${victim} kept running after ${code} at ${point}, as if the write had succeeded`;
-        }
-        if (!ended) {
-          // the fault never triggered: the member tried no write, for example because it is cut off from the others
-          await arm(injection, victim, point, undefined).catch(() => {});
-          if (!cluster.isRunning(victim)) cluster.start(victim);
-          else cluster.forgiveEnd(victim);
-          return undefined;
         }
         cluster.start(victim);
         return expected.test(logTail) ? undefined : `${victim} exited without logging that its disk failed: ${logTail}`;
@@ -71,12 +72,6 @@ export const crashAt: Inject = async (injection) => {
   const point = crashPoints[Math.floor(scheduled.strength * crashPoints.length)]!;
   cluster.expectEnd(victim);
   await arm(injection, victim, point, 'panic');
-  const ended = await cluster.ended(victim, diskTimeoutMs);
-  return {
-    detail: point,
-    heal: async () => {
-      if (!ended) await cluster.kill(victim);
-      cluster.start(victim);
-    },
-  };
+  if (!(await cluster.ended(victim, diskTimeoutMs))) return withdraw(injection, victim, point);
+  return { detail: point, heal: () => cluster.start(victim) };
 };
