@@ -129,6 +129,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     job(conditions('Complete', 'True'), { template: { metadata: { labels } } }),
   ],
   'an ExternalName outside the cluster': [service({ externalName: 'db.example.com' })],
+  'an ExternalName with svc in another domain': [service({ externalName: 'db.prod.svc.corp.example.com' })],
   'an ExternalName of another cluster': [service({ externalName: 'db.data.svc.clusterset.local' })],
   'a container argument that names a Service that does not exist': workload({
     container: { args: ['--traces=jaeger.tracing.svc:4317'] },

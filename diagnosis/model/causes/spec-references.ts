@@ -51,9 +51,9 @@ export const wordsOf = ({ command = [], args = [] }: Container): string[] => [..
 export const settingsOf = (container: Container): string =>
   [...wordsOf(container), ...(container.env ?? []).map(({ value }) => value ?? '')].join(' ');
 
-/** Returns the Services whose DNS names, such as `db.shop.svc`, occur in a string. */
+/** Returns the Services whose DNS names, such as `db.shop.svc`, occur in a string. Other domains may be elsewhere. */
 export const servicesIn = (text: string): Reference[] =>
-  [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc\b(?!\.clusterset)/g)].map(
+  [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc(?:\.cluster\.local)?\.?(?![\w.-])/g)].map(
     ([, name = '', namespace = '']) => ({
       kind: 'Service',
       namespace,

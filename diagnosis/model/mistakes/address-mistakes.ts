@@ -7,7 +7,7 @@ import { guess } from '../causes/cause.ts';
 import { kindIds, listOf, nameOf, namespaceOf, abbreviatedList } from '../causes/cluster-view.ts';
 import { blocksDns } from '../causes/network-policies.ts';
 import { portsOf } from '../causes/service-causes.ts';
-import { wordsOf } from '../causes/spec-references.ts';
+import { wordsOf, servicesIn } from '../causes/spec-references.ts';
 import type { AnyObject } from '../object.ts';
 import { logContains, variablesOf, type Mistake, type Suspect } from './suspect.ts';
 
@@ -105,7 +105,7 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
     const [name = '', namespace = namespaceOf(pod), rest = 'svc'] = host.split('.');
     const here = all.filter((link) => link.namespace === namespace).map((link) => link.name);
     const elsewhere = all.find((link) => link.name === name);
-    const isOutside = host.includes('.') && here.length === 0 && !host.includes('.svc');
+    const isOutside = host.includes('.svc') ? servicesIn(host).length === 0 : host.includes('.') && here.length === 0;
     if (rest !== 'svc' || isOutside || name === 'localhost' || !cluster.knows(kindIds.Service, namespace)) return [];
     if (serviceAt(host, suspect) !== undefined) return [];
     const holder = holderOf(suspect, (value) => value.split(/[^\w.-]/).includes(host));

@@ -222,6 +222,7 @@ void t.test('advice for a logged error takes the related objects into account, a
       { log: 'lookup db-0.db.shop.svc: no such host', objects: [db({ clusterIP: 'None' })] },
     ],
     [/correct the name example\.com,/, { log: 'lookup example.com: no such host' }],
+    [/correct the name db\.prod\.svc\.corp\.com,/, { log: 'lookup db.prod.svc.corp.com: no such host' }],
     [/It has no ready pod/, { log: noAnswer, objects: [db({})] }],
     [/They are ready now/, { log: noAnswer, objects: [db({}), dbPod] }],
     [
