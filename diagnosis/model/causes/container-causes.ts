@@ -15,7 +15,7 @@ import {
 } from './cause.ts';
 import { msSince, namespaceOf, rechecked, type ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
-import { brokenProbeCause, probeCause } from './probe-causes.ts';
+import { brokenProbeCause, probeCause, stillStarting } from './probe-causes.ts';
 import { wordsOf } from './spec-references.ts';
 
 /** A container with its pod, its path in the pod's spec, and its status. */
@@ -276,7 +276,8 @@ function runningCause(own: PodContainer): Cause | undefined {
   if (status.ready) return brokenProbeCause(container, path, events);
   const kind = container.startupProbe !== undefined && status.started !== true ? 'startup' : 'readiness';
   const failed = probeCause(container, path, kind, events);
-  if (failed !== undefined) return { ...failed, level };
+  const isFirstStart = kind === 'startup' && !events.some(isProbeKill);
+  if (failed !== undefined) return (isFirstStart && stillStarting(failed, container, runsMs)) || { ...failed, level };
   const delaySeconds = container[`${kind}Probe`]?.initialDelaySeconds ?? 0;
   if (delaySeconds * 1000 <= runsMs) return undefined;
   const why = `The first probe runs ${delaySeconds} s after the container starts.`;

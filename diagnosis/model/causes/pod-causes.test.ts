@@ -554,3 +554,16 @@ void t.test('a pod that is simulated for lack of its image is reported after its
   pod.status?.conditions?.push({ type: 'kuorum.dev/Simulated', status: 'True', reason: 'ImagesMissing' });
   t.match(await verdictsOn(pod), [/^wait is only simulated/]);
 });
+
+void t.test('a container is not broken within the time that its startup probe allows', async (t) => {
+  const startupProbe = { httpGet: { port: 80 }, periodSeconds: 10, failureThreshold: 60 };
+  const after = async (seconds: number, ...events: AnyObject[]): Promise<string> => {
+    const { status } = healthy({ ready: false, state: { running: { startedAt: ago(seconds) } } });
+    const pod = objectOf('v1/Pod', 'web-1', { spec: { containers: [{ name: 'app', startupProbe }] }, status });
+    const [problem] = await problemsIn([pod, event('Unhealthy', 'Startup probe failed: refused'), ...events]);
+    return `${problem?.cause.level} ${problem?.cause.what}. ${problem?.cause.advice}`;
+  };
+  t.match(await after(590), /^wait is still starting.*wait: the probe allows 10m\.$/);
+  t.match(await after(610), /^bad does not finish starting.*raise failureThreshold/);
+  t.match(await after(70, event('Killing', 'Container app failed startup probe')), /^bad does not finish starting/);
+});

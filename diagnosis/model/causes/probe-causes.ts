@@ -1,4 +1,5 @@
 import type { Container, Probe } from '../../../api/types/core-v1.ts';
+import { ageText } from '../age.ts';
 import { bad, guess, lastEvent, warning, type Cause, type EventNote } from './cause.ts';
 
 export type ProbeKind = 'liveness' | 'readiness' | 'startup';
@@ -62,6 +63,16 @@ export function probeCause(
     field: `${path}.${kind}Probe`,
     log: { container: container.name, previous: false },
   });
+}
+
+/** Softens the cause of a failed startup probe while the container is within the time that the probe allows. */
+export function stillStarting(failed: Cause, { startupProbe }: Container, runsMs: number): Cause | undefined {
+  const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = startupProbe ?? {};
+  const allowedMs = (initialDelaySeconds + periodSeconds * failureThreshold) * 1000;
+  if (runsMs >= allowedMs) return undefined;
+  const wait = `If the program is just slow to start, wait: the probe allows ${ageText(allowedMs)}.`;
+  const advice = failed.advice.replace(slowAdvice.startup, wait);
+  return { ...failed, level: 'wait', what: 'is still starting: its startup probe has not succeeded yet', advice };
 }
 
 /** Returns a cause if the command of the liveness probe does not exist. Such a probe never restarts the container. */
