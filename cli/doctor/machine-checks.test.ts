@@ -33,6 +33,8 @@ void t.test('checkProxy warns if clients would use a proxy for 127.0.0.1, and hi
   const found = checkProxy({ https_proxy: proxy, no_proxy: 'example.com,localhost' });
   t.match(found, { state: /^warning$/, mend: 'export NO_PROXY=example.com,localhost,127.0.0.1 no_proxy=' });
   t.notMatch(JSON.stringify(found), 'secret');
+  const both = checkProxy({ https_proxy: proxy, no_proxy: 'corp', NO_PROXY: 'lab,127.0.0.1' });
+  t.match(both, { state: /^warning$/, mend: 'no_proxy=corp,lab,127.0.0.1,localhost' });
   t.end();
 });
 

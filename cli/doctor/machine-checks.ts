@@ -53,12 +53,15 @@ const coversLoopback = /^(\*|127\.0\.0\.1(\/32)?|127\.0\.0\.0\/8|127\.\*|\.?loca
 export function checkProxy(environment: NodeJS.ProcessEnv = process.env): Finding {
   const set = Object.keys(environment).filter((name) => proxyNames.includes(name.toLowerCase()) && environment[name]);
   if (set.length === 0) return ok('proxy', 'no proxy variables');
-  const excluded = environment['NO_PROXY'] || environment['no_proxy'] || '';
-  const names = excluded.split(',').map((name) => name.trim());
+  const namesIn = (list = ''): string[] => list.split(',').map((name) => name.trim());
+  // curl and Python prefer the lower-case variable
+  const names = namesIn(environment['no_proxy'] || environment['NO_PROXY']);
   if (names.some((name) => coversLoopback.test(name) && !name.includes('localhost'))) {
     return ok('proxy', `${set.join(', ')} is set, but not used for 127.0.0.1`);
   }
-  const wanted = [...new Set([...names.filter((name) => name !== ''), '127.0.0.1', 'localhost'])].join(',');
+  const wanted = [...new Set([...names, ...namesIn(environment['NO_PROXY']), '127.0.0.1', 'localhost'])]
+    .filter(Boolean)
+    .join(',');
   return warning(
     'proxy',
     `${set.join(', ')} makes clients such as curl and Python connect to this cluster (127.0.0.1) through the proxy`,
