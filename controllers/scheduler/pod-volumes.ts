@@ -28,14 +28,16 @@ export interface StorageListers {
   readonly csiDrivers: Lister<CSIDriver>;
   readonly capacities: Lister<CSIStorageCapacity>;
   readonly attachments: Lister<VolumeAttachment>;
-  /** volume name → uid of the claim that gets this volume, while the claim's pod is being bound */
-  readonly chosen?: Map<string | undefined, string | undefined>;
+  /** the decisions for the pods that are being bound, which the listers may not show yet */
+  readonly chosen?: Set<ClaimDecision>;
 }
 
 /** An unbound claim whose class has WaitForFirstConsumer, so it is bound only after its pod gets a node. */
 export interface WaitingClaim {
   readonly claim: PersistentVolumeClaim;
   readonly storageClass: StorageClass;
+  /** the node that is already selected for provisioning the claim's volume */
+  readonly selected?: string;
   /** volumes of this class that are free, or reserved for the claim */
   readonly volumes: readonly PersistentVolume[];
   /** the CSIStorageCapacities that are large enough for the claim; undefined if the driver reports no capacity */
@@ -56,8 +58,9 @@ export interface PodVolumes {
   readonly waiting: readonly WaitingClaim[];
 }
 
-/** The action on the chosen node: bind the claim to `volume`, or provision a volume there if `volume` is absent. */
+/** Binds the claim to `volume`, or provisions a volume on `node` if `volume` is absent. */
 export interface ClaimDecision {
+  readonly node?: string;
   readonly claim: PersistentVolumeClaim;
   readonly volume?: PersistentVolume;
 }
@@ -108,12 +111,16 @@ export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | un
       found.bound.push(volume);
       continue;
     }
+    const earlier = [...(chosen ?? [])];
+    const given = earlier.find((decision) => decision.claim.metadata?.uid === claim.metadata?.uid);
+    const taken = new Set(earlier.map(({ volume }) => volume?.metadata?.name));
     const isCandidate = (volume: PersistentVolume): boolean =>
       storageClassOf(volume) === storageClassOf(claim) &&
-      (chosen?.get(volume.metadata?.name) ?? claim.metadata?.uid) === claim.metadata?.uid &&
+      (given ? volume.metadata?.name === given.volume?.metadata?.name : !taken.has(volume.metadata?.name)) &&
       (volume.spec?.claimRef === undefined || isVolumeFor(volume, claim));
     const rooms = roomsFor(claim, storageClass, storage);
-    found.waiting.push({ claim, storageClass, volumes: volumes.list().filter(isCandidate), rooms });
+    const selected = claim.metadata?.annotations?.[selectedNode] ?? (given?.volume ? undefined : given?.node);
+    found.waiting.push({ claim, storageClass, selected, volumes: volumes.list().filter(isCandidate), rooms });
   }
   return found;
 }
@@ -157,19 +164,19 @@ const noVolume = "node(s) didn't find available persistent volumes to bind";
 /** Decides how each waiting claim gets a volume on the node, or returns the reason why some claim cannot get one. */
 export function decideClaims({ waiting }: PodVolumes, node: Node): ClaimDecision[] | string {
   if (waiting.length === 0) return [];
-  const chosen = ({ metadata }: PersistentVolumeClaim): string | undefined => metadata?.annotations?.[selectedNode];
-  if (waiting.some(({ claim }) => (chosen(claim) ?? node.metadata?.name) !== node.metadata?.name)) return noVolume;
+  const name = node.metadata?.name;
+  if (waiting.some(({ selected }) => (selected ?? name) !== name)) return noVolume;
   const taken = new Set<string>();
-  const missing = waiting.filter(({ claim }) => chosen(claim) !== undefined);
-  const decisions: ClaimDecision[] = missing.map(({ claim }) => ({ claim }));
-  const open = waiting.filter(({ claim }) => chosen(claim) === undefined);
+  const missing = waiting.filter(({ selected }) => selected !== undefined);
+  const decisions: ClaimDecision[] = missing.map(({ claim }) => ({ node: name, claim }));
+  const open = waiting.filter(({ selected }) => selected === undefined);
   // match small claims first, as Kubernetes does
   for (const one of open.sort((a, b) => compareQuantities(sizeOf(a.claim), sizeOf(b.claim)))) {
     const { claim, volumes } = one;
     const volume = matchingVolume(claim, volumes, { node, taken });
     if (volume) taken.add(volume.metadata?.name ?? '');
     else missing.push(one);
-    decisions.push({ claim, volume });
+    decisions.push({ node: name, claim, volume });
   }
   for (const one of missing) {
     const { storageClass } = one;

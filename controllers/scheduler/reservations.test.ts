@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap';
 import type { ResourceClaim } from '../../api/types/resource-v1.ts';
+import { bindCompleted } from '../../api/volumes/binding.ts';
 import * as refs from '../../client/resources.ts';
 import { FakeStatus } from '../../client/testing/fake-store.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
@@ -134,3 +135,47 @@ void t.test('a device is free again if its claim is allocated and deallocated wh
   createPod('b', 'device');
   await t.resolves(eventually('b is bound', () => isBound('b')));
 });
+
+for (const provisioner of ['example.com/disks', 'kubernetes.io/no-provisioner']) {
+  void t.test(`pods that share an unbound claim of ${provisioner} get one volume without a failure`, async (t) => {
+    const placed: string[] = [];
+    let permit = (): void => {};
+    const permitted = new Promise<void>((resolve) => (permit = resolve));
+    const hold = { permit: () => permitted };
+    const { server, get } = await scheduledCluster(t, ['n1', 'n2'], {
+      reservePlugins: [{ name: 'Hold', reserve: (_, { name }) => (placed.push(name), hold) }],
+    });
+    const { store } = server;
+    const put = (ref: ResourceRef, name: string, fields: object): KubeObject =>
+      store.create(ref, ref.namespaced ? 'default' : '', { metadata: { name }, ...fields });
+    const putVolume = (name: string): void => {
+      const term = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] };
+      const spec = { storageClassName: 'late', nodeAffinity: { required: { nodeSelectorTerms: [term] } } };
+      put(refs.persistentVolumes, name, { spec, status: { phase: 'Available' } });
+    };
+    const isStatic = provisioner.endsWith('no-provisioner');
+    if (isStatic) ['n1', 'n2'].forEach(putVolume);
+    put(refs.storageClasses, 'late', { provisioner, volumeBindingMode: 'WaitForFirstConsumer' });
+    put(persistentVolumeClaims, 'shared', { spec: { storageClassName: 'late' } });
+    const containers = [{ name: 'c', resources: { requests: { cpu: '1' } } }];
+    const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'shared' } }];
+    for (const name of ['a', 'b']) put(pods, name, { spec: { containers, volumes } });
+    await eventually('both pods have a node', () => placed.length === 2);
+    const [volumeName = ''] = placed;
+    t.strictSame(placed, [volumeName, volumeName]);
+
+    // the fake server does not check the resourceVersion of a patch
+    let patches = 0;
+    const conflict = new FakeStatus(409, 'Conflict', 'modified');
+    server.intercept = (method, path) =>
+      method === 'PATCH' && path.includes('/persistentvolume') && patches++ > 0 ? conflict : undefined;
+    permit();
+    const isReread = (line: string): boolean => /^GET .*persistentvolume(claim)?s\//.test(line);
+    await eventually('the second write has met the first', () => server.requests.some(isReread));
+    if (!isStatic) putVolume(volumeName);
+    const bound = { metadata: { annotations: { [bindCompleted]: 'yes' } }, spec: { volumeName } };
+    store.patch(persistentVolumeClaims, 'default', 'shared', bound, '');
+    await eventually('both are bound', () => ['a', 'b'].every((name) => get(name).spec?.nodeName === volumeName));
+    t.equal(placed.length, 2, 'no pod needs a second attempt');
+  });
+}

@@ -35,6 +35,7 @@ import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import { ClaimBinder } from './devices/claim-binder.ts';
 import { Extender } from './extender.ts';
 import { Nominations } from './nominations.ts';
+import type { ClaimDecision } from './pod-volumes.ts';
 import { Preemptor } from './preemptor.ts';
 import { defaultProfile, profileNameOf, type Profile } from './profile.ts';
 import type { ReservePlugin } from './reservations.ts';
@@ -258,7 +259,7 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   const byName = new Map(profiles.map((profile) => [profile.schedulerName, profile]));
   const profileOf = (pod: Pod): Profile | undefined => byName.get(profileNameOf(pod));
   const factory = new InformerFactory(client, { log, clock, random });
-  const listers = { ...listersOf(factory), chosen: new Map() };
+  const listers = { ...listersOf(factory), chosen: new Set<ClaimDecision>() };
   const cache = new ClusterCache(listers, clock);
   const queue = new SchedulingQueue(options.backoff);
   const waiting = new WaitingPods({ queue, cache, groups: listers.podGroups, clock });

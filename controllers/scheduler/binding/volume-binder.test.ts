@@ -33,7 +33,7 @@ function binderWith(volumes: readonly string[]) {
     volumes: informers.informer(refs.persistentVolumes).lister,
     storageClasses: informers.informer(refs.storageClasses).lister,
     csiDrivers: informers.informer(refs.csiDrivers).lister,
-    chosen: new Map(),
+    chosen: new Set(),
   };
   const patches: PersistentVolume[] = [];
   const patch = async (name: string, _: string, change: PersistentVolume) => {
@@ -51,6 +51,15 @@ void t.test('a volume that is reserved for one pod is not chosen for the next', 
   t.strictSame([choice('a'), choice('b')], ['v1', 'v2']);
   await reservation?.unreserve?.();
   t.equal(choice('b'), 'v1');
+});
+
+void t.test('a volume stays reserved until the last pod of its claim releases it', async (t) => {
+  const { binder } = binderWith(['v1', 'v2']);
+  const reserve = () => binder.reserve({ pod: podOf('a') } as never, { node } as never);
+  const first = reserve();
+  reserve();
+  await first?.unreserve?.();
+  t.equal(binder.decide(podOf('b'), node)[0]?.volume?.metadata?.name, 'v2');
 });
 
 void t.test('a binding fails if the provisioner refuses the node before the cache shows the request', async (t) => {

@@ -1,8 +1,9 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { boundByController, isClaimBound, isVolumeReachable, selectedNode } from '../../../api/volumes/binding.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { isConflict } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import type { KubeClient, KubeObject, ResourceRef } from '../../../client/types.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import { decideClaims, podVolumesOf, type ClaimDecision, type StorageListers } from '../pod-volumes.ts';
 import type { NodeInfo, PodInfo } from '../framework.ts';
@@ -39,8 +40,8 @@ export class VolumeBinder implements ReservePlugin {
     const decisions = this.decide(pod, node);
     if (decisions.length === 0) return undefined;
     const { chosen } = this.#storage;
-    for (const { claim, volume } of decisions) if (volume) chosen?.set(volume.metadata?.name, claim.metadata?.uid);
-    const release = (): void => decisions.forEach(({ volume }) => chosen?.delete(volume?.metadata?.name));
+    for (const decision of decisions) chosen?.add(decision);
+    const release = (): void => decisions.forEach((decision) => chosen?.delete(decision));
     return { preBind: (signal) => this.bind(pod, node, decisions, signal), bound: release, unreserve: release };
   }
 
@@ -90,22 +91,33 @@ export class VolumeBinder implements ReservePlugin {
 
   /** Asks the provisioner for a volume on the node. Resolves with the annotated claim. */
   async #selectNode(claim: PersistentVolumeClaim, node: string | undefined): Promise<PersistentVolumeClaim> {
-    const { name = '', namespace, uid, resourceVersion, annotations } = claim.metadata ?? {};
-    if (annotations?.[selectedNode] === node) return claim;
+    const { uid, resourceVersion } = claim.metadata ?? {};
     const metadata = { uid, resourceVersion, annotations: { [selectedNode]: node } };
-    return this.#client.resource(persistentVolumeClaims).patch(name, 'merge', { metadata }, namespace);
+    const isDone = (latest: PersistentVolumeClaim): boolean => latest.metadata?.annotations?.[selectedNode] === node;
+    return this.#patch(persistentVolumeClaims, claim, { metadata }, isDone);
   }
 
   async #assign(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
     const { name, namespace, uid } = claim.metadata ?? {};
-    if (volume.spec?.claimRef?.uid === uid) return volume;
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
     const metadata = {
       resourceVersion: volume.metadata?.resourceVersion,
       ...(volume.spec?.claimRef === undefined && { annotations: { [boundByController]: 'yes' } }),
     };
     const change = { metadata, spec: { claimRef } };
-    return this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
+    return this.#patch(persistentVolumes, volume, change, ({ spec }) => spec?.claimRef?.uid === uid);
+  }
+
+  /** Patches the object unless it `isDone`. A conflict is harmless if another pod of the claim made the same change. */
+  async #patch<T extends KubeObject>(ref: ResourceRef<T>, object: T, change: object, isDone: (latest: T) => boolean) {
+    if (isDone(object)) return object;
+    const { name = '', namespace } = object.metadata ?? {};
+    const objects = this.#client.resource(ref);
+    return objects.patch(name, 'merge', change, namespace).catch(async (error: unknown) => {
+      const latest = isConflict(error) && (await objects.get(name, namespace));
+      if (latest && isDone(latest)) return latest;
+      throw error;
+    });
   }
 
   /**
