@@ -74,6 +74,18 @@ void t.test('a failed binding is retried', async (t) => {
   t.ok(refusals < 0);
 });
 
+void t.test('a failed binding sets PodScheduled to False and clears the nominated node', async (t) => {
+  const { get, server } = await cluster(t, ['n1']);
+  server.intercept = (_, path) => (path.endsWith('/binding') ? new FakeStatus(403, 'Forbidden', 'denied') : undefined);
+  const pod = { metadata: { name: 'a' }, spec: { containers: [] }, status: { nominatedNodeName: 'n1' } };
+  server.store.create(pods, 'default', pod);
+  await eventually('the failure is reported', () => get('a').status?.conditions !== undefined);
+  t.hasStrict(get('a').status?.conditions, [
+    { type: 'PodScheduled', status: 'False', reason: 'SchedulerError', message: 'binding rejected: denied' },
+  ]);
+  t.equal(get('a').status?.nominatedNodeName, undefined);
+});
+
 void t.test('when a binding fails permanently, pods that need the freed resources are tried again', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   server.intercept = (_, path) =>

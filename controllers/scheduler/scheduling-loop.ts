@@ -73,10 +73,12 @@ export class SchedulingLoop {
     this.#options = options;
     const requests = this.#requests;
     const onRetry = (): void => this.#wake();
-    this.#reports = new PodReports(options);
+    const reports = new PodReports(options);
+    this.#reports = reports;
     this.#binder = new PodBinder({
       ...options,
       requests,
+      reports,
       onRetry,
       onRoom: (pod) => this.changed('pod-removed', pod),
       // a reservation may exist in memory only, so no watch event reports its end
@@ -86,7 +88,6 @@ export class SchedulingLoop {
       },
     });
     const binder = this.#binder;
-    const reports = this.#reports;
     this.#groups = new GroupScheduler({ ...options, requests, requestsMax, binder, reports, onRetry });
   }
 

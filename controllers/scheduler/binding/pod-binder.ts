@@ -10,6 +10,7 @@ import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { Extender } from '../extender.ts';
 import type { Nominations } from '../nominations.ts';
 import type { PodInfo } from '../framework.ts';
+import type { PodReports } from '../pod-reports.ts';
 import type { Reservations } from '../reservations.ts';
 import type { WaitingPods } from './waiting-pods.ts';
 
@@ -20,6 +21,7 @@ export interface PodBinderOptions {
   readonly waiting: WaitingPods;
   readonly extenders: readonly Extender[];
   readonly recorderOf: (pod: Pod) => EventRecorder;
+  readonly reports: PodReports;
   readonly requests: BackgroundWork;
   readonly clock: Clock;
   readonly log: Log;
@@ -148,7 +150,7 @@ export class PodBinder {
       } else {
         // After a conflict or a stop, the pod may be bound, so commit the reservations.
         // The watch will report whether the pod is bound or deleted.
-        this.#failed(pod, node, error, isConflict(error) || this.#stopped.signal.aborted);
+        await this.#failed(pod, node, error, isConflict(error) || this.#stopped.signal.aborted);
       }
     }
   }
@@ -159,15 +161,16 @@ export class PodBinder {
     if (forgotten) this.#options.onRoom(forgotten);
   }
 
-  #failed(pod: Pod, node: string, error: unknown, isBound: boolean): void {
-    const { waiting, recorderOf, log, onRetry } = this.#options;
+  async #failed(pod: Pod, node: string, error: unknown, isBound: boolean): Promise<void> {
+    const { waiting, reports, log, onRetry } = this.#options;
     const uid = pod.metadata?.uid ?? '';
+    if (!isBound && waiting.has(pod) && !this.#stopped.signal.aborted) {
+      log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
+      // report before the pod can be tried again, so that the condition cannot overwrite that of a later binding
+      await reports.report(pod, 'SchedulerError', `binding rejected: ${messageOf(error)}`);
+    }
     this.#endReservations(uid, isBound);
     this.#releaseResources(uid);
-    if (!isBound && waiting.has(pod)) {
-      log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
-      recorderOf(pod).event(pods, pod, 'Warning', 'FailedScheduling', `binding rejected: ${messageOf(error)}`);
-    }
     waiting.retry(pod);
     onRetry();
   }
