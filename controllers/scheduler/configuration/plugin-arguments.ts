@@ -1,4 +1,7 @@
-import type { NodeSelector, PreferredSchedulingTerm, TopologySpreadConstraint } from '../../../api/types/core-v1.ts';
+import { decodePatched } from '../../../api/codec/body.ts';
+import { errorText } from '../../../api/meta/field-error.ts';
+import type { Pod, TopologySpreadConstraint } from '../../../api/types/core-v1.ts';
+import { validateAffinity } from '../../../api/validation/scheduling.ts';
 import type { FilterPlugin, ScorePlugin } from '../framework.ts';
 import { bindingMsDefault } from '../devices/binding-conditions.ts';
 import { balancedAllocation } from '../plugins/node-resources-balanced-allocation.ts';
@@ -89,14 +92,14 @@ function nodeResourcesFit(args: Section, ignored: readonly string[]): Configured
 }
 
 function nodeAffinity(args: Section): ConfiguredPlugin {
-  const added = args.section('addedAffinity');
-  const required = added.raw('requiredDuringSchedulingIgnoredDuringExecution') as NodeSelector | undefined;
-  const preferred = added.raw('preferredDuringSchedulingIgnoredDuringExecution') as
-    | PreferredSchedulingTerm[]
-    | undefined;
-  added.end();
-  if (required && !Array.isArray(required.nodeSelectorTerms))
-    added.fail('requiredDuringSchedulingIgnoredDuringExecution', 'needs nodeSelectorTerms');
+  const fail = (why: string): never => args.fail('addedAffinity', why.replaceAll('spec.affinity.nodeAffinity.', ''));
+  const pod = { spec: { affinity: { nodeAffinity: args.raw('addedAffinity') } } };
+  const { spec } = decodePatched(pod, { group: '', version: 'v1', kind: 'Pod' }, 'Strict', fail).object as Pod;
+  // unlike a pod, a profile may use any weight
+  const error = validateAffinity(spec?.affinity, 'spec.affinity').find(({ field }) => !field.endsWith('.weight'));
+  if (error) fail(errorText(error));
+  const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const preferred = spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
   return configured({ filter: nodeAffinityFilter(required), score: nodeAffinityScore(preferred) });
 }
 

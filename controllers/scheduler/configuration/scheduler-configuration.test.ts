@@ -86,3 +86,30 @@ for (const [fields, message] of Object.entries(refused)) {
     t.end();
   });
 }
+
+void t.test('addedAffinity is decoded and validated at the start', (t) => {
+  const profileWith = (affinity: string) =>
+    read(`profiles: [{ pluginConfig: [{ name: NodeAffinity, args: { addedAffinity: { ${affinity} } } }] }]`).scheduling
+      .profiles[0];
+  const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
+  const required = (term: string): string =>
+    `requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ ${term} }] }`;
+  const faults = [
+    [`${preferred}: { weight: 1 }`, /addedAffinity: .*cannot unmarshal object/],
+    [`${preferred}: [{ weight: 1, matchExpressions: [] }]`, /unknown field "preferred\w+\[0\].matchExpressions"/],
+    [required('matchExpression: []'), /addedAffinity: .*unknown field "required.*matchExpression"/],
+    [
+      required('matchExpressions: [{ key: a, operator: in }]'),
+      /addedAffinity: required.*not a valid selector operator/,
+    ],
+  ] as const;
+  for (const [affinity, message] of faults) t.throws(() => profileWith(affinity), message);
+
+  const preference = 'preference: { matchExpressions: [{ key: a, operator: DoesNotExist }] }';
+  const { scores = [] } =
+    profileWith(`${preferred}: [{ weight: 1 }, { ${preference} }, { weight: 200, ${preference} }]`) ?? {};
+  const plugin = scores.find(({ name }) => name === 'NodeAffinity');
+  const state = plugin?.prepareScore({ pod: {} } as never, {} as never, []);
+  t.equal(plugin?.score(state as never, { node: {} } as never), 200, 'incomplete terms add nothing');
+  t.end();
+});
