@@ -71,9 +71,19 @@ const coveredBy: Readonly<Record<string, string>> = {
   podGroupPostFilter: 'multiPoint',
 };
 
-function readPlugins(plugins: Section): Record<'filter' | 'score' | 'postFilter', Choice[]> {
+type Point = 'filter' | 'score' | 'postFilter';
+const postFilters = ['DefaultPreemption', 'DynamicResources'];
+
+function readPlugins(plugins: Section, plugin: (name: string) => ConfiguredPlugin): Record<Point, Choice[]> {
   const everywhere = merged(pluginSet(plugins, 'multiPoint'));
-  const at = (point: string): Choice[] => chosenAt(everywhere, pluginSet(plugins, point));
+  const at = (point: Point): Choice[] => {
+    const set = pluginSet(plugins, point);
+    for (const { name } of set.enabled) {
+      const isImplemented = point === 'postFilter' ? postFilters.includes(name) : plugin(name)[point] !== undefined;
+      if (!isImplemented) plugins.fail(point, `plugin "${name}" does not implement this extension point`);
+    }
+    return chosenAt(everywhere, set);
+  };
   const found = { filter: at('filter'), score: at('score'), postFilter: at('postFilter') };
   const on = new Set([everywhere, ...Object.values(found)].flat().map(({ name }) => name));
   for (const [point, other] of Object.entries(coveredBy)) {
@@ -131,7 +141,7 @@ export function readProfile(profile: Section, defaults: ProfileDefaults): Profil
   if (schedulerName === '') profile.fail('schedulerName', 'Required value');
   const percentage = profile.integer('percentageOfNodesToScore', defaults.percentageOfNodesToScore, 0, percentMax);
   const plugin = configuredPlugins(profile, defaults.ignored);
-  const { filter, score, postFilter } = readPlugins(profile.section('plugins'));
+  const { filter, score, postFilter } = readPlugins(profile.section('plugins'), plugin);
   profile.end();
   const filters = filter.flatMap(({ name }): FilterPlugin | never[] => plugin(name).filter ?? []);
   const scores = score.flatMap(({ name, weight }): ScorePlugin[] => {

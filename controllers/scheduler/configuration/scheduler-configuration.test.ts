@@ -72,6 +72,10 @@ const refused: Readonly<Record<string, string>> = {
   'profiles: [{ schedulerName: a }, { schedulerName: a }]': 'profiles[1].schedulerName: Duplicate value: "a"',
   'profiles: [{ plugins: { filter: { enabled: [{ name: Mine }] } } }]':
     'profiles[0].plugins.filter.enabled[0].name: plugin "Mine" does not exist',
+  'profiles: [{ plugins: { score: { enabled: [{ name: NodePorts }] } } }]':
+    'profiles[0].plugins.score: plugin "NodePorts" does not implement this extension point',
+  'profiles: [{ plugins: { postFilter: { enabled: [{ name: DynamicResources }, { name: NodeName }] } } }]':
+    'profiles[0].plugins.postFilter: plugin "NodeName" does not implement this extension point',
   'profiles: [{ plugins: { bind: { disabled: [{ name: DefaultBinder }] } } }]':
     'profiles[0].plugins.bind: plugins cannot be changed here; use multiPoint',
   'profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: Most } } }] }]':
