@@ -107,8 +107,8 @@ export class SpdyClient {
   }
 
   /**
-   * Sends or answers a ping, unless the socket has buffered more than `frameBytesMax`. Otherwise a peer that never reads could
-   * fill the memory with responses.
+   * Sends or answers a ping, unless the socket has buffered more than `frameBytesMax`. Otherwise a peer that never
+   * reads could fill the memory with responses.
    */
   #ping(payload: Buffer): void {
     if (this.#socket.writable && this.#socket.writableLength <= frameBytesMax)

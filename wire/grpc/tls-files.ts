@@ -87,8 +87,9 @@ export async function tlsFromFiles(
       crl === undefined
         ? new Set<string>()
         : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
-    const { subject = '', validTo } = new X509Certificate(pem.cert); // a certificate may have only alternative names
-    log.info({ cert, subject: subject.replaceAll('\n', ','), validTo }, 'using certificate');
+    const { subject, validTo } = new X509Certificate(pem.cert);
+    // despite its type, `subject` is undefined if a certificate has only alternative names
+    log.info({ cert, subject: (subject as string | undefined)?.replaceAll('\n', ','), validTo }, 'using certificate');
     if (Date.parse(validTo) < machineTimeMs(systemClock)) {
       log.error({ cert, validTo }, `${cert} has expired, so connections will fail. Replace it`);
     }
