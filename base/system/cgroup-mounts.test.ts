@@ -22,6 +22,16 @@ void t.test('mounts of both versions of cgroups are found', (t) => {
   t.end();
 });
 
+void t.test('next to v2, the mounts of v1 count only if one of them can limit resources', (t) => {
+  const v2 = '35 24 0:30 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw,nsdelegate';
+  const v1 = (name: string): string => `99 35 0:50 / /sys/fs/cgroup/${name} rw - cgroup cgroup rw,${name}`;
+  const found = (...lines: string[]): string[] => [...cgroupMountsIn(lines.join('\n')).controllers.keys()];
+  t.strictSame(found(v2, v1('net_cls')), []);
+  t.strictSame(found(v2, v1('net_cls'), v1('pids')), ['net_cls', 'pids']);
+  t.strictSame(found(v1('net_cls')), ['net_cls']);
+  t.end();
+});
+
 void t.test(
   'container cgroups are created next to the nodes’ cgroup, if this process may create cgroups',
   async (t) => {

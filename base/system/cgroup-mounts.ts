@@ -20,6 +20,8 @@ export function cgroupMountsIn(text: string): CgroupMounts {
     if (type !== 'cgroup') continue;
     for (const option of options.split(',')) if (!['rw', 'ro'].includes(option)) controllers.set(option, path);
   }
+  // a v1 mount without resource controllers, such as the net_cls of a VPN client, leaves the limits to v2
+  if (unified !== undefined && !['cpu', 'memory', 'pids'].some((name) => controllers.has(name))) controllers.clear();
   return { controllers, unified };
 }
 
