@@ -111,8 +111,8 @@ export function podCgroupsOf(
   pods: () => readonly Pod[],
 ) {
   if (isSimulated || !settings.cgroupsPerQOS) return undefined;
-  const { cpu, memory } = amountsOf(resources.allocatable);
   const isEnforced = settings.enforceNodeAllocatable.includes('pods');
-  const allPods = isEnforced ? { cpuShares: sharesOf(cpu ?? 0), memoryBytes: memory } : undefined;
+  const { cpu, memory } = amountsOf(isEnforced ? resources.allocatable : resources.capacity);
+  const allPods = { cpuShares: sharesOf(cpu ?? 0), memoryBytes: memory };
   return new PodCgroups({ ...cgroups, log, pidsMax: settings.podPidsLimit, allPods, pods });
 }

@@ -101,18 +101,25 @@ void t.test('a pod gets its old limits back after a partly failed resize', async
   t.equal(readFileSync(`${folder}/cpu.max`, 'utf8'), '50000 100000', 'also after the runtime has removed the cgroup');
 });
 
-void t.test('the CPU weight of all pods stays in the kernel’s range on a machine with many CPUs', async (t) => {
-  const root = t.testdir();
-  const roots = { isUnified: true, folders: new Map([['cpu', root]]), all: [root] };
-  const node = {
-    settings: defaultSettings,
-    resources: { allocatable: { cpu: '384' } },
-    cgroups: { roots, driver: 'cgroupfs' },
-    log: silentLog,
-  };
-  await podCgroupsOf(node as unknown as KubeletEnvironment, () => [])?.prepare(pod([container(both, both)]));
-  t.equal(readFileSync(`${root}/kubepods/cpu.weight`, 'utf8'), '10000');
-});
+const weights: [name: string, enforced: string[], allocatable: string, weight: string][] = [
+  ['stays in the kernel’s range on a machine with many CPUs', ['pods'], '384', '10000'],
+  ['follows the allocatable CPUs', ['pods'], '1', '39'],
+  ['follows the capacity if enforceNodeAllocatable is empty', [], '1', '157'],
+];
+for (const [name, enforceNodeAllocatable, cpu, weight] of weights) {
+  void t.test(`the CPU weight of all pods ${name}`, async (t) => {
+    const root = t.testdir();
+    const roots = { isUnified: true, folders: new Map([['cpu', root]]), all: [root] };
+    const node = {
+      settings: { ...defaultSettings, enforceNodeAllocatable },
+      resources: { capacity: { cpu: '4' }, allocatable: { cpu } },
+      cgroups: { roots, driver: 'cgroupfs' },
+      log: silentLog,
+    };
+    await podCgroupsOf(node as unknown as KubeletEnvironment, () => [])?.prepare(pod([container(both, both)]));
+    t.equal(readFileSync(`${root}/kubepods/cpu.weight`, 'utf8'), weight);
+  });
+}
 
 void t.test('the CPU shares of Burstable pods count terminating pods, but not finished ones', async (t) => {
   const root = t.testdir();

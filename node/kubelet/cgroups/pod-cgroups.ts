@@ -36,8 +36,8 @@ export interface PodCgroupsOptions {
   readonly driver: 'cgroupfs' | 'systemd';
   /** the maximum number of processes per pod; -1 for no limit */
   readonly pidsMax: number;
-  /** the limits of all pods together; undefined for no limits */
-  readonly allPods: CgroupLimits | undefined;
+  /** the limits of all pods together */
+  readonly allPods: CgroupLimits;
   /** returns the pods that run here */
   readonly pods: () => readonly Pod[];
 }
@@ -87,7 +87,7 @@ export class PodCgroups {
   }
 
   async #prepareParents(): Promise<boolean> {
-    const { roots, allPods = {}, log } = this.#options;
+    const { roots, allPods, log } = this.#options;
     if (roots.folders.size === 0) return false;
     try {
       await outlastShortage(async () => {
