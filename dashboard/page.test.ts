@@ -32,8 +32,13 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
   let draft: unknown;
   let tableId = 0;
   let tableFrom = 0;
+  let isDown = false;
   await page.route(/./, (route) => route.fulfill({ contentType: 'text/html', body: '<body></body>' }));
   await page.routeWebSocket(/./, (socket) => {
+    if (isDown) {
+      void socket.close();
+      return;
+    }
     sockets.push(socket);
     socket.onMessage((text) => {
       const message = JSON.parse(String(text)) as FromPage;
@@ -129,6 +134,22 @@ void t.test('the page', { skip: skipUnlessInstalled('chromium') }, async (t) => 
     t.equal(await page.locator('[data-menu=open]').count(), 1);
     await page.getByText('Leases').click();
     t.equal(await page.locator('[data-menu=open]').count(), 0);
+  });
+
+  await t.test('a change fails while the page is disconnected, and is not sent later', async (t) => {
+    await page.evaluate("location.hash = '#/object/pods/shop/web?tab=edit'");
+    await click('Review the change');
+    await page.locator('.differences').waitFor();
+    isDown = true;
+    await sockets.at(-1)?.close();
+    await page.locator('.lost').waitFor();
+    await click('Apply');
+    await page.getByText('nothing was changed').waitFor();
+    isDown = false;
+    await page.locator('.lost').waitFor({ state: 'detached' });
+    await page.evaluate("location.hash = '#/list/events'");
+    await page.locator('[data-uid=e]').waitFor();
+    t.hasStrict(draft, { isDryRun: true });
   });
 
   await t.test('Apply is disabled while its change has no answer', async (t) => {

@@ -51,9 +51,8 @@ function receive(message: FromProxy): void {
   else exchange.finish();
 }
 
-/** Fails the write requests that have no answer yet. They may have taken effect, so they must not be sent again. */
-function failChanges(): void {
-  const message = 'The connection was lost, so the change may or may not have happened';
+/** Fails the write requests that have no answer yet, so that a later connection does not send them. */
+function failChanges(message: string): void {
   for (const [id, { topic }] of exchanges) if (changingTopics.has(topic)) receive({ id, error: { code: 0, message } });
 }
 
@@ -61,7 +60,7 @@ function connect(secret: string): void {
   socket = new WebSocket(`ws://${location.host}/`, [protocolName, secret]);
   socket.addEventListener('message', ({ data }) => receive(JSON.parse(String(data)) as FromProxy));
   socket.addEventListener('close', ({ code }) => {
-    if (isAdmitted) failChanges();
+    failChanges('The connection was lost, so the change may or may not have happened');
     isAdmitted = false;
     if (code === endedCode || code === notAdmittedCode) {
       // the session is over, so forget the key and the open exchanges
@@ -110,7 +109,8 @@ export function subscribe<T extends TopicName>(
   const id = ++lastId;
   const exchange: Exchange = { topic, input, receive: receiveValue as (value: unknown) => void, fail, finish };
   exchanges.set(id, exchange);
-  send({ id, open: topic, input });
+  if (isAdmitted) send({ id, open: topic, input });
+  else failChanges('The dashboard does not answer, so nothing was changed');
   return {
     more: (next) => {
       exchange.input = next;
