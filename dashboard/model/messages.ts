@@ -7,6 +7,7 @@ import type { Draft, DraftRequest, ObjectRef } from './drafts.ts';
 import type { Evidence, EvidenceRequest } from '../../diagnosis/model/evidence.ts';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import type { LogBatch, LogRequest } from './log-lines.ts';
+import type { ObjectLink } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView } from './object-view.ts';
 import type { ProblemList, ProblemsRequest } from './problem-list.ts';
 import type { ReplicaAction, ReplicasView } from '../../diagnosis/model/replicas.ts';
@@ -70,7 +71,7 @@ export interface Topics {
     readonly value: true;
   };
   readonly draft: { readonly input: DraftRequest; readonly value: Draft };
-  readonly delete: { readonly input: ObjectRef; readonly value: true };
+  readonly delete: { readonly input: ObjectLink; readonly value: true };
   readonly terminal: { readonly input: TerminalRequest; readonly value: string };
   readonly use: { readonly input: UseRequest; readonly value: UseView };
   readonly search: { readonly input: string; readonly value: readonly Found[] };

@@ -76,8 +76,9 @@ const handlersOf = (
     rollout: showRollout(record),
     replicas: showReplicas(replicas),
     draft: changing(draftChange(api)),
-    delete: changing(async ({ kind, namespace, name }, { send }) => {
-      const options = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background' };
+    delete: changing(async ({ kind, namespace, name, uid }, { send }) => {
+      const preconditions = uid ? { uid } : undefined; // objects of aggregated APIs may have no uid
+      const options = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background', preconditions };
       await api.client.request('DELETE', await api.pathOf(kind, namespace, name), options);
       await send(true);
     }),

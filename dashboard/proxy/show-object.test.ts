@@ -23,8 +23,10 @@ void t.test('the dashboard opens and deletes an object with any name that the AP
     // The first answer about an existing object may come from the dashboard's record, without a request.
     t.equal((await ask('object', { ...of, at: '' })).link, undefined);
     await admin.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: { metadata: { name } } });
-    t.equal((await ask('object', { ...of, at: '' })).link?.name, name);
-    t.ok(await ask('delete', of));
+    const { link } = await ask('object', { ...of, at: '' });
+    t.equal(link?.name, name);
+    await t.rejects(ask('delete', { ...of, uid: 'earlier' }), /UID in the precondition/, 'a replaced object stays');
+    t.ok(await ask('delete', link!));
   }
 });
 
