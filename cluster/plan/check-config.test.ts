@@ -18,6 +18,23 @@ void t.test('checkConfig names the fields of nodes.kubeletConfig that have no ef
   t.strictSame(said, ['These settings of the kubelets have no effect here: resolvConf, featureGates']);
 });
 
+void t.test('checkConfig warns if maxPods exceeds a node’s addresses for real containers', async (t) => {
+  const dataDir = t.testdir();
+  const cases: [nodes: string, maxPods: number, expected: string[]][] = [
+    ['runtime: oci', 126, ['maxPods is 126, but a node has addresses for only 125 pods with real containers']],
+    ['runtime: oci', 125, []],
+    ['runtime: simulated', 200, []],
+    ['count: 0', 200, []],
+  ];
+  for (const [nodes, maxPods, expected] of cases) {
+    const source = `{ nodes: { ${nodes} }, flags: { kubelet: { max-pods: ${maxPods} } } }`;
+    const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir });
+    const said: string[] = [];
+    await checkConfig(layout, layout, (line) => void said.push(line));
+    t.strictSame(said, expected, source);
+  }
+});
+
 void t.test('checkConfig refuses a podCidr that the controllers cannot divide among stock kubelets', async (t) => {
   const dataDir = t.testdir();
   for (const podCidr of ['10.244.0.0/25', 'fd01::/40']) {

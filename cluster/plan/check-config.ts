@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/text/counted.ts';
 import { throwIfFault } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
+import { halvesOf, PodAddresses } from '../../node/cri/pod-addresses.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../state/config/check-kernel.ts';
 import { checkAsComponent, checkNetworks } from '../state/config/check-networks.ts';
@@ -21,15 +22,21 @@ import { checkStore } from './check-store.ts';
 import { editedFiles } from './edited-files.ts';
 import { readSchedulerFile } from '../../controllers/scheduler/configuration/scheduler-file.ts';
 
-function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
-  const ignored = readKubeletConfiguration(config)?.ignored;
-  if (ignored === undefined) return;
+function checkKubelets({ config, nodes }: Layout, say: ReportProgress): void {
+  const configuration = readKubeletConfiguration(config);
+  if (configuration === undefined) return;
+  const { document, ignored } = configuration;
   if (config.nodes.count > nodeProcessesMax) {
     say(
       `nodes.kubeletConfig and flags.kubelet have no effect with more than ${nodeProcessesMax} nodes, ` +
         'because such a large cluster runs no kubelets',
     );
   } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
+  if (nodes[0] === undefined || !['auto', 'oci'].includes(config.nodes.runtime)) return;
+  const maxPods = Number(document['maxPods']);
+  const { count } = new PodAddresses(halvesOf(nodes[0].podCidr)[0]);
+  if (maxPods > count)
+    say(`maxPods is ${maxPods}, but a node has addresses for only ${count} pods with real containers`);
 }
 
 async function checkApiAddress({ apiServer: { address }, nodes, network }: ClusterConfig): Promise<void> {
@@ -81,7 +88,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (config.machines !== undefined && existing) await (await import('./check-keys.ts')).checkKeys(layout, existing);
   throwIfFault(await checkLoopback());
   const { count, runtime } = config.nodes;
-  checkKubelets(config, say);
+  checkKubelets(layout, say);
   for (const file of existing ? editedFiles(config, existing) : []) {
     say(`${file} has changed. To apply it, run \`kuorum down\` and \`kuorum up\``);
   }

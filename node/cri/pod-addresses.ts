@@ -9,7 +9,7 @@ const countMax = 2 ** 30;
 /** Allocates the addresses of one range round-robin: it takes the first free address after the last one allocated. */
 class RangeAddresses {
   readonly #block: IpBlock;
-  readonly #count: number;
+  readonly count: number;
   /** the used addresses, by index. Index 0 is the address after the gateway's, such as 10.244.1.2 */
   readonly #used = new Set<number>();
   #next = 0;
@@ -17,7 +17,7 @@ class RangeAddresses {
   constructor(block: IpBlock) {
     this.#block = block;
     // leave out the network address, the gateway, and the last address, which is IPv4's broadcast address
-    this.#count = Math.min(Number(block.size) - 3, countMax);
+    this.count = Math.min(Number(block.size) - 3, countMax);
   }
 
   /** the node's own address in the pods' network */
@@ -26,8 +26,8 @@ class RangeAddresses {
   }
 
   take(): string | undefined {
-    for (let i = 0; i < this.#count; i++) {
-      const index = (this.#next + i) % this.#count;
+    for (let i = 0; i < this.count; i++) {
+      const index = (this.#next + i) % this.count;
       if (this.#used.has(index)) continue;
       this.#use(index);
       return this.#block.at(index + 2);
@@ -47,13 +47,13 @@ class RangeAddresses {
 
   #use(index: number): void {
     this.#used.add(index);
-    this.#next = (index + 1) % this.#count;
+    this.#next = (index + 1) % this.count;
   }
 
   /** Returns undefined if the address is not a pod address of this range. */
   #indexOf(address: string): number | undefined {
     const index = Number(this.#block.offsetOf(address) ?? 0n) - 2;
-    return index >= 0 && index < this.#count ? index : undefined;
+    return index >= 0 && index < this.count ? index : undefined;
   }
 }
 
@@ -78,6 +78,11 @@ export class PodAddresses {
   /** the node's own addresses in the pods' network, which no pod gets */
   get gateways(): string[] {
     return this.#ranges.map(({ gateway }) => gateway);
+  }
+
+  /** the number of pods that can have addresses at the same time */
+  get count(): number {
+    return Math.min(...this.#ranges.map(({ count }) => count));
   }
 
   /** Returns one address of each range, or undefined if a range is full. */
