@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { readFile, readdir, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
 import { version } from '../../base/version.ts';
 import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -13,6 +15,7 @@ import { within } from '../../testing/within.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { FakeStatus } from '../../client/testing/fake-store.ts';
 import { createCriClient } from '../cri/client.ts';
+import { startEmbeddedRuntime } from '../simulator/server.ts';
 import { ProbeManager } from './probes/probe-manager.ts';
 import { startNode } from './testing/node.ts';
 
@@ -47,6 +50,15 @@ void t.test('the node registers itself, is Ready, and keeps its lease', async (t
   await eventually('the lease is there', () => renewTime() !== undefined);
   const first = renewTime();
   await eventually('the lease is renewed', () => renewTime() !== first);
+});
+
+void t.test('an external runtime gets the configured pod CIDR', async (t) => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-runtime-'));
+  const runtime = await startEmbeddedRuntime({ dataDir, log: silentLog });
+  t.teardown(() => runtime.close().then(() => rm(dataDir, { recursive: true })));
+  const node = await startNode(t, { runtimeEndpoint: runtime.endpoint as `unix://${string}` });
+  node.create('web');
+  await eventually('the pod has an address of that range', () => node.get('web')?.status?.podIP?.startsWith('10.9.1.'));
 });
 
 void t.test('a pod becomes Running and Ready in under a second', async (t) => {

@@ -73,12 +73,11 @@ export class NodeKubelet implements Kubelet {
 
   constructor(given: KubeletOptions, surroundings: KubeletEnvironment) {
     const options = { ...given, client: given.client.scoped?.(this.#requests.signal) ?? given.client };
-    const { client, nodeName, podCidr } = options;
+    const { client, nodeName } = options;
     const { clock, log, dataDir, runtime, health } = surroundings;
     this.#options = options;
     this.#surroundings = surroundings;
     this.#health = health;
-    this.#podCidr = podCidr;
     this.registered = new Promise((done) => (this.#setRegistered = done));
     this.#factory = new InformerFactory(client, { log, clock });
     this.#pods = this.#factory.informer(pods, { fieldSelector: `spec.nodeName=${nodeName}` });
