@@ -220,7 +220,7 @@ export class NodeKubelet implements Kubelet {
 
   async #checkHealth(): Promise<void> {
     const before = this.#health.notReady;
-    this.#health = await runtimeHealth(this.#surroundings.runtime.cri);
+    this.#health = await runtimeHealth(this.#surroundings.runtime.cri, this.#health.features);
     if (before !== this.#health.notReady && this.#agent.node && !this.#stopping) await this.#agent.updateStatus();
   }
 

@@ -30,3 +30,9 @@ for (const [name, conditions, notReady] of cases) {
     t.equal((await runtimeHealth({ call } as unknown as CriClient)).notReady, notReady);
   });
 }
+
+void t.test('runtimeHealth keeps the last known features while the runtime is down', async (t) => {
+  const features = { supplementalGroupsPolicy: true, handlers: new Map() };
+  const cri = { call: () => Promise.reject(new Error('refused')) } as unknown as CriClient;
+  t.hasStrict(await runtimeHealth(cri, features), { notReady: 'container runtime is down: refused', features });
+});

@@ -20,8 +20,8 @@ const decisive = [
   { type: 'NetworkReady', what: 'container runtime network' },
 ];
 
-/** Returns the runtime's health for the node's status. Never rejects. */
-export async function runtimeHealth(cri: CriClient): Promise<RuntimeHealth> {
+/** Returns the runtime's health for the node's status. Never rejects. A runtime that is down keeps `lastFeatures`. */
+export async function runtimeHealth(cri: CriClient, lastFeatures = featuresOf({})): Promise<RuntimeHealth> {
   try {
     const [answer, { images }] = await Promise.all([cri.call('Status', {}), cri.call('ListImages', {})]);
     const { status } = answer;
@@ -40,6 +40,6 @@ export async function runtimeHealth(cri: CriClient): Promise<RuntimeHealth> {
         .slice(0, imagesMax),
     };
   } catch (error) {
-    return { notReady: `container runtime is down: ${messageOf(error)}`, images: [], features: featuresOf({}) };
+    return { notReady: `container runtime is down: ${messageOf(error)}`, images: [], features: lastFeatures };
   }
 }
