@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
-import { keepKubeletConfiguration, kubeletConfigurationOf } from './kubelet-configuration.ts';
-import { layoutOf } from './layout.ts';
+import { keepKubeletConfiguration, kubeletConfigurationOf, podShutdownMs } from './kubelet-configuration.ts';
+import { layoutOf, type NodePlace } from './layout.ts';
 
 /** Returns a node's kubelet settings in a cluster with this file and these flags. */
 function settingsOf(path: string, runtime: string, flags = '{}') {
@@ -83,5 +83,13 @@ void t.test('0 means the default for maxPods and port in the file, but not for -
   t.hasStrict(settingsOf(path, 'auto'), { maxPods: 110, port: 10_250 });
   t.equal(settingsOf(path, 'auto', '{ pods-per-core: 1 }').maxPods, 110);
   t.equal(settingsOf(path, 'auto', '{ max-pods: 0 }').maxPods, 0);
+  t.end();
+});
+
+void t.test('an invalid threshold in the copy of a running node does not keep it from being stopped', (t) => {
+  const text = `${head}shutdownGracePeriod: 30s\nevictionMinimumReclaim: { memory.free: 1Mi }\n`;
+  const dir = t.testdir({ 'kubelet-config.yaml': text });
+  t.equal(podShutdownMs({ dir } as NodePlace), 30_000);
+  t.throws(() => settingsOf(join(dir, 'kubelet-config.yaml'), 'auto'), /unsupported eviction signal memory.free/);
   t.end();
 });

@@ -41,7 +41,6 @@ function settingsIn(text: string, fieldsOfCluster: readonly string[]) {
   if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; remove that from the file`);
   const chosen = Object.entries(settings).filter(([name]) => given.has(name));
   const all = { ...localSettings, ...(Object.fromEntries(chosen) as Partial<KubeletSettings>) };
-  thresholdsOf(all);
   return { settings: all, ignored };
 }
 
@@ -51,6 +50,7 @@ function checked(text: string, folder: string, runtime: string): CheckedConfigur
     text,
     runtime.startsWith('unix:') ? clusterOwnedFields : [...clusterOwnedFields, ...clusterDnsFields],
   );
+  thresholdsOf(settings);
   const document = readYamlFile(text) as Document;
   if (settings.staticPodPath === '') return { document, ignored };
   const staticPodPath = resolve(folder, settings.staticPodPath);

@@ -29,7 +29,10 @@ void t.test('thresholdsOf parses sizes and percentages, and reports invalid sett
     [{ evictionHard: { 'memory.free': '1Mi' } }, /unsupported eviction signal memory.free/],
     [{ evictionHard: { 'memory.available': 'little' } }, /"little" is neither a size nor a percentage/],
     [{ evictionSoft: { 'memory.available': '1Gi' } }, /grace period must be specified .* memory.available/],
+    [{ evictionSoftGracePeriod: { 'memory.free': '1m' } }, /^evictionSoftGracePeriod: unsupported eviction signal/],
+    [{ evictionMinimumReclaim: { 'memory.free': '1Mi' } }, /^evictionMinimumReclaim: unsupported eviction signal/],
   ];
+  t.doesNotThrow(() => thresholdsOf(settings({ evictionMinimumReclaim: { 'allocatableMemory.available': '1Mi' } })));
   for (const [more, message] of wrong) t.throws(() => thresholdsOf(settings(more)), { message });
   t.end();
 });

@@ -53,6 +53,10 @@ function valueOf(field: string, text: string): ThresholdValue | undefined {
 /** Throws a ConfigurationError for invalid thresholds. */
 export function thresholdsOf(settings: KubeletSettings): Threshold[] {
   const { evictionHard, evictionSoft, evictionSoftGracePeriod, evictionMinimumReclaim } = settings;
+  for (const [field, list] of Object.entries({ evictionSoftGracePeriod, evictionMinimumReclaim })) {
+    // Kubernetes also knows the signal allocatableMemory.available, which has no threshold here
+    for (const name of Object.keys(list)) if (name !== 'allocatableMemory.available') signalOf(field, name);
+  }
   const hard = settings.mergeDefaultEvictionSettings
     ? { ...fields.evictionHard.fallback, ...evictionHard }
     : evictionHard;
