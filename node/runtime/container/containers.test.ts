@@ -136,6 +136,11 @@ void t.test('a container that exited before a power cut is never reported as run
   t.hasStrict((await open()).get('a'), { state: containerState.exited, exitCode: 0 });
 });
 
+void t.test('a container is lost if a copy of its folder has a PID but no pipes', async (t) => {
+  const { open } = await leftContainer(t, containerState.running, { pid: '2147483647' });
+  t.hasStrict((await open()).get('a'), { state: containerState.exited, reason: 'Unknown' });
+});
+
 void t.test('an OOM kill is remembered if the runtime is killed while it removes the cgroup', async (t) => {
   const { open, makePipes } = await leftContainer(t, containerState.running, { pid: '2147483647', exit: '137' });
   makePipes();

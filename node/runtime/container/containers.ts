@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep, type Clock } from '../../../base/clock.ts';
@@ -319,7 +320,9 @@ export class Containers {
     if (record.state !== containerState.running) return;
     const folder = this.folderOf(record.id);
     const { commands, clock } = this.#options;
-    if (await hasStarted(folder)) {
+    const isStarted = await hasStarted(folder);
+    // a copy of the data folder may lack the pipes
+    if (isStarted && existsSync(join(folder, 'stdout'))) {
       const hasEnded = isAbandoned(folder);
       this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
       // never report it as running: the kubelet would stop it, and restart it even if it had succeeded
@@ -331,7 +334,7 @@ export class Containers {
       markStartError(record, message, clock.nowMs());
       await this.#saveExit(record);
       await commands.remove(record.id);
-    } else if (isAbandoned(folder) && !commands.mayHaveStarted(record.id)) {
+    } else if (!isStarted && isAbandoned(folder) && !commands.mayHaveStarted(record.id)) {
       // its program has not run, so the kubelet may start it even if the pod's restartPolicy is Never
       Object.assign(record, { state: containerState.created, startedAtMs: 0 });
     } else await this.#ended(record, lostEnding);

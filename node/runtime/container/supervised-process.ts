@@ -194,13 +194,14 @@ export function hasStarted(folder: string): Promise<boolean> {
 
 export const startErrorIn = (folder: string): Promise<string | undefined> => loggedError(join(folder, 'runtime.log'));
 
-/**
- * True if neither the supervisor nor the OCI runtime runs. Both hold `stdout` open for reading, and a pipe without a
- * reader cannot be opened for writing.
- */
-export function isAbandoned(folder: string): boolean {
+/** True if the supervisor, the OCI runtime and the container have ended. Each holds the output pipes open to read. */
+export const isAbandoned = (folder: string): boolean =>
+  ['stdout', 'stderr'].every((name) => hasNoReader(join(folder, name)));
+
+/** A pipe without a reader cannot be opened for writing. */
+function hasNoReader(pipe: string): boolean {
   try {
-    closeSync(openSync(join(folder, 'stdout'), O_WRONLY | O_NONBLOCK));
+    closeSync(openSync(pipe, O_WRONLY | O_NONBLOCK));
     return false;
   } catch (error) {
     return ['ENXIO', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '');
