@@ -41,6 +41,7 @@ void t.test('isOfCluster is true only for the cluster’s own files', (t) => {
     'cluster.json.17.tmp',
     'membership.json',
     'kubeconfig',
+    'kubeconfig.invalid',
     'scheduler-config.yaml',
     'pki',
     'logs',

@@ -193,7 +193,7 @@ export const componentsOf = (layout: Layout): string[] => [
  * former nodes, and old replica data that was moved aside. All other files belong to the user.
  */
 export const isOfCluster = (name: string): boolean =>
-  /^((cluster|membership|healed|recovered|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
+  /^((cluster|membership|healed|recovered|unfinished|merged|origin)\.json|kubeconfig(\.invalid)?|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
     name,
   ) ||
   /^(pki|link|logs|run|node-volumes|(replica|node)-\d+((\.restored)?\.deleted|\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?(\.partial)?)?)$/.test(
