@@ -90,6 +90,6 @@ export async function inspectContainer(
   const lines = withoutSecrets(logged, sources);
   const said = log === undefined ? withoutSecrets([refusal ?? ''], sources) : lines;
   const mistake = findMistake({ pod, container, path, lines: said, sources, cluster }, log !== undefined);
-  const probes = cluster.events(pod, container.name).filter(({ reason }) => reason === 'Unhealthy');
+  const probes = cluster.events(pod).filter(({ reason }) => reason === 'Unhealthy');
   return { lines, mistake, hide: hiderOf([...states, ...probes], sources) };
 }
