@@ -114,6 +114,19 @@ void t.test('sinks that share a path keep all events in order, in files within t
   t.ok(texts.every(({ length }) => length <= options.bytesMax));
 });
 
+void t.test('FileSink does not rotate while another process does, but removes an old lock', async (t) => {
+  const folder = t.testdir({ 'audit.log': 'full\n', 'audit.log.lock': {} });
+  const path = join(folder, 'audit.log');
+  const sink = new FileSink({ ...unlimited, path, bytesMax: 5 });
+  sink.append('a');
+  fs.utimesSync(`${path}.lock`, 0, 0);
+  sink.append('b');
+  t.equal(readFileSync(path, 'utf8'), 'full\na\nb\n');
+  sink.append('c');
+  t.equal(readFileSync(path, 'utf8'), 'c\n');
+  await sink.close();
+});
+
 void t.test('FileSink waits while standard output is a full pipe', async (t) => {
   let output = '';
   let calls = 0;

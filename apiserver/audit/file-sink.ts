@@ -4,6 +4,7 @@ import {
   createWriteStream,
   existsSync,
   fstatSync,
+  mkdirSync,
   openSync,
   readdirSync,
   renameSync,
@@ -14,7 +15,7 @@ import {
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { systemClock, type Clock } from '../../base/clock.ts';
+import { machineTimeMs, systemClock, type Clock } from '../../base/clock.ts';
 import { openLogFile } from '../../base/files/reopen-deleted.ts';
 import type { Log } from '../../base/log.ts';
 import type { AuditSink } from './audit-record.ts';
@@ -35,6 +36,7 @@ export interface FileSinkOptions {
 
 const standardOutput = 1;
 const newline = 0x0a;
+const lockMsMax = 60_000;
 /** how often to wait 1 ms for the reader of a full pipe; after that, writes fail at once until it reads again */
 const pipeWaitsMax = 1_000;
 
@@ -73,8 +75,12 @@ export class FileSink implements AuditSink {
   /** Writes synchronously, so the event is in the file when this returns. Throws if the write fails. */
   append(event: string): void {
     const { bytesMax, path } = this.#options;
-    const bytes = path === '-' ? 0 : this.#followPath();
-    if (bytesMax > 0 && bytes > 0 && bytes + Buffer.byteLength(event) >= bytesMax) this.#rotate();
+    const isFull = (): boolean => {
+      const bytes = path === '-' ? 0 : this.#followPath();
+      return bytesMax > 0 && bytes > 0 && bytes + Buffer.byteLength(event) >= bytesMax;
+    };
+    // check again under the lock, because another replica may have just rotated the file
+    if (isFull()) unlessLocked(`${path}.lock`, () => isFull() && this.#rotate());
     const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
     // a write to a full disk or pipe may be partial
     for (let at = 0; at < line.length;) {
@@ -118,12 +124,12 @@ export class FileSink implements AuditSink {
     const extension = extname(path);
     const stamp = new Date(this.#clock.nowMs()).toISOString().slice(0, -1).replaceAll(':', '-');
     const rotatedPath = join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
-    // another replica may have just rotated the file
-    const isOurs = existsSync(path) && !existsSync(rotatedPath);
-    if (isOurs) renameSync(path, rotatedPath);
+    if (existsSync(rotatedPath)) return;
+    renameSync(path, rotatedPath);
     this.#followPath();
     this.#removeOld();
-    if (compress && isOurs) this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
+    if (compress && existsSync(rotatedPath))
+      this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
   }
 
   #removeOld(): void {
@@ -151,6 +157,24 @@ export class FileSink implements AuditSink {
   async close(): Promise<void> {
     await this.#compressing;
     if (this.#fd !== standardOutput) closeSync(this.#fd);
+  }
+}
+
+/** Runs `work` unless another process holds the lock. Removes a lock that a killed process has left. */
+function unlessLocked(lock: string, work: () => unknown): void {
+  try {
+    mkdirSync(lock);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    const held = statSync(lock, { throwIfNoEntry: false });
+    if (held && Math.abs(machineTimeMs(systemClock) - held.mtimeMs) > lockMsMax)
+      rmSync(lock, { recursive: true, force: true });
+    return;
+  }
+  try {
+    work();
+  } finally {
+    rmSync(lock, { recursive: true, force: true });
   }
 }
 
