@@ -94,9 +94,10 @@ class Results {
     const key = `${root}/${check}`;
     if (failure === undefined) this.#reasons.delete(key);
     else {
-      const isNew = ![...this.#reasons.values()].includes(failure.message);
+      const reason = `${root}: ${failure.message}`;
+      const isNew = ![...this.#reasons.values()].includes(reason);
       if (isNew) this.#log.warn({ check, error: failure.message }, `${root} check failed`);
-      this.#reasons.set(key, failure.message);
+      this.#reasons.set(key, reason);
     }
   }
 }

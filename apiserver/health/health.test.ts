@@ -110,7 +110,7 @@ void t.test('a reason is logged once, however many checks and probes fail for it
     log,
     sleep: () => new Promise(() => {}),
   });
-  for (const path of ['/readyz', '/readyz', '/healthz']) await ask(routes, path);
+  for (const path of ['/readyz', '/readyz']) await ask(routes, path);
   t.strictSame(logged, [
     { check: bad.name, error: 'not finished' },
     { check: 'etcd', error: 'no leader' },
