@@ -129,6 +129,12 @@ export async function* followPods(
   const end = (): void => follower.order.end();
   signal.addEventListener('abort', end, { once: true });
   informer.start();
+  // the informer never sees a pod that was deleted while its earlier lines were printed
+  const forgetDeleted = (): void => {
+    const uids = new Set(informer.lister.list().map(({ metadata }) => metadata?.uid));
+    for (const { podUid } of positions.keys()) if (!uids.has(podUid)) follower.forget({ metadata: { uid: podUid } });
+  };
+  informer.synced().then(forgetDeleted, () => {});
   try {
     yield* follower.order.batches();
   } finally {

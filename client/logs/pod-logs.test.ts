@@ -99,6 +99,23 @@ void t.test(
   },
 );
 
+void t.test('podLogs stops following a pod that was deleted while its earlier lines were printed', async (t) => {
+  const server = new FakeApiServer([pods]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await server.close();
+  });
+  await client.resource(pods).create(pod('a', 'a1'));
+  const gone = new ApiError(404, 'NotFound', 'pods "a" not found');
+  const logs = withLogs(client, { a: [line(1, 'a1'), ...Array.from({ length: 100 }, () => gone)] });
+  const abort = new AbortController();
+  const onSource = (_: unknown, change: string): void => void (change === 'ends' && abort.abort());
+  for await (const _ of podLogs({ client: logs, scope: {}, follow: true, signal: abort.signal, onSource }))
+    await client.resource(pods).delete('a', 'default');
+  t.ok(abort.signal.aborted);
+});
+
 void t.test('podLogs reports a log that cannot be read, and refuses to read too many logs at once', async (t) => {
   const server = new FakeApiServer([pods]);
   const client = createKubeClient({ servers: [await server.listen()] });
