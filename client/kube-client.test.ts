@@ -153,6 +153,8 @@ void t.test('parseKubeconfig reads embedded certificates, and names the problem 
   const bare = base.replace('https://', '');
   test.strictSame(parseKubeconfig(bare, 'f').servers, expected.servers, 'with a CA, the default scheme is https');
   test.strictSame(parseKubeconfig(bare.replace('Q0E=', '""'), 'f').servers, ['http://127.0.0.1:6443']);
+  const withToken = `${bare.replace('Q0E=', '""')}\nusers: [{name: u, user: {token: t}}]`;
+  test.strictSame(parseKubeconfig(withToken, 'f').servers, expected.servers, 'a token needs TLS');
   const cases: [string, string, RegExp][] = [
     ['bad port', base.replace('6443', 'PORT'), /f: cluster "k": the server "https:..127.0.0.1:PORT" is not a URL/],
     ['no context', 'clusters: []', /kubeconfig f: no current-context/],

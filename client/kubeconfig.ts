@@ -170,8 +170,9 @@ export function connectionOf(
   // as in kubectl, static credentials take precedence over credential plugins
   const hasSecret = Boolean(user.token || user.tokenFile || username);
   const address = cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`);
-  // as in kubectl, the cluster's TLS settings decide a missing scheme
-  const scheme = ca !== undefined || cluster['insecure-skip-tls-verify'] ? 'https' : 'http';
+  // kubectl accepts a missing scheme, and then sends no credentials without TLS
+  const hasCredentials = Object.keys(user).length > 0;
+  const scheme = hasCredentials || ca !== undefined || cluster['insecure-skip-tls-verify'] ? 'https' : 'http';
   const server = address.includes('://') ? address : `${scheme}://${address}`;
   const failCluster = (what: string): never => fail(`cluster "${context.cluster ?? ''}": ${what}`);
   if (!URL.canParse(server)) failCluster(`the server "${address}" is not a URL`);
