@@ -1,15 +1,26 @@
 import 'reflect-metadata'; // must be imported before @peculiar/x509
 import * as x509 from '@peculiar/x509';
+import type { DetailedPeerCertificate } from 'node:tls';
+
+/** The chain ends at a root, which is its own issuer. */
+const intermediatesOf = ({ issuerCertificate: issuer }: DetailedPeerCertificate): DetailedPeerCertificate[] =>
+  issuer === undefined || issuer === issuer.issuerCertificate ? [] : [issuer, ...intermediatesOf(issuer)];
 
 const plain = (serial: string): string => serial.toLowerCase().replace(/^0+(?=.)/, '');
 
-/** Returns the serial numbers in a certificate revocation list (DER or PEM). Throws if it is invalid. */
-export function revokedSerials(content: Buffer): ReadonlySet<string> {
+/** Returns the serial number of the certificate or of an intermediate CA above it, if that is revoked. */
+export type FindRevoked = (certificate: DetailedPeerCertificate) => string | undefined;
+
+/** Reads a certificate revocation list (DER or PEM). Throws if it is invalid. */
+export function readRevocations(content: Buffer): FindRevoked {
   const pem = content.toString('latin1').includes('-----BEGIN');
   const list = new x509.X509Crl(pem ? content.toString('latin1') : new Uint8Array(content));
   // RFC 5280 (5.1.2.5) requires `nextUpdate`. Without it, the parser would find no revoked certificates
   if (list.nextUpdate === undefined) throw new Error('a certificate revocation list must have a nextUpdate field');
-  return new Set(list.entries.map(({ serialNumber }) => plain(serialNumber)));
+  const serials = new Set(list.entries.map(({ serialNumber }) => plain(serialNumber)));
+  const isListed = ({ serialNumber }: DetailedPeerCertificate): boolean => serials.has(plain(serialNumber));
+  // each CA has its own serial numbers, so an intermediate may have that of a revoked client
+  const isRevokedCa = (ca: DetailedPeerCertificate): boolean =>
+    isListed(ca) && new x509.X509Certificate(new Uint8Array(ca.raw)).issuer === list.issuer;
+  return (leaf) => (isListed(leaf) ? leaf : intermediatesOf(leaf).find(isRevokedCa))?.serialNumber;
 }
-
-export const isRevoked = (serials: ReadonlySet<string>, serial: string): boolean => serials.has(plain(serial));

@@ -165,9 +165,9 @@ for (const [name, serve] of [
 
   void t.test(`${name}: a certificate is refused if it is expired or revoked, or has a wrong CN`, async (t) => {
     const keys = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
-    const list = (serials: string[]): Promise<string> =>
+    const list = (serials: string[], issuer = 'CN=ca'): Promise<string> =>
       x509.X509CrlGenerator.create({
-        issuer: 'CN=ca',
+        issuer,
         thisUpdate: new Date('2020-01-01T00:00:00Z'),
         nextUpdate: new Date('2099-01-01T00:00:00Z'),
         entries: serials.map((serialNumber) => ({ serialNumber })),
@@ -189,9 +189,10 @@ for (const [name, serve] of [
     const team = await authority.intermediate('CN=team');
     const leaf = await team.tlsFor('client');
     const chain = { ...leaf, cert: `${leaf.cert}\n${team.cert}` };
-    files.write('list.crl', await list([]));
-    t.equal(await ask(port, authority, chain), 'hello');
-    files.write('list.crl', await list([new x509.X509Certificate(team.cert).serialNumber]));
+    const { serialNumber } = new x509.X509Certificate(team.cert);
+    files.write('list.crl', await list([serialNumber], 'CN=team'));
+    t.equal(await ask(port, authority, chain), 'hello', 'a client of the intermediate had the same serial number');
+    files.write('list.crl', await list([serialNumber]));
     t.match(await ask(port, authority, chain), /UNAVAILABLE|is revoked/, 'a revoked intermediate CA');
     if (name === 'lean') {
       t.match(

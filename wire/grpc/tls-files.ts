@@ -3,10 +3,11 @@ import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { lastValidContent } from '../../base/files/last-valid-content.ts';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { checkServerIdentity, createSecureContext, type DetailedPeerCertificate, type PeerCertificate } from 'node:tls';
+import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { FindRevoked } from './crl.ts';
 import type { TlsPem, TlsSettings } from './tls.ts';
 
 export interface TlsPaths extends PairPaths {
@@ -24,7 +25,7 @@ export interface TlsAllowed {
 
 interface Loaded {
   readonly pem: TlsPem;
-  readonly revoked: ReadonlySet<string>;
+  readonly findRevoked: FindRevoked | undefined;
 }
 
 function readPair(paths: PairPaths): KeyPair {
@@ -41,13 +42,6 @@ function readCa(path: string): string {
     void new X509Certificate(pem);
     return pem;
   });
-}
-
-/** Returns the serial numbers of a certificate and its intermediate CAs. A root is its own issuer. */
-function serialsOf({ serialNumber, issuerCertificate: issuer }: DetailedPeerCertificate): string[] {
-  return issuer === undefined || issuer === issuer.issuerCertificate
-    ? [serialNumber]
-    : [serialNumber, ...serialsOf(issuer)];
 }
 
 function whyNotAllowed(certificate: PeerCertificate, allowed: TlsAllowed): string | undefined {
@@ -83,17 +77,17 @@ export async function tlsFromFiles(
     // `readPair` checks only the first certificate. Parse the whole chain now, so that a bad one fails this reload
     if (isReload)
       for (const pair of [pem, pem.client]) createSecureContext({ cert: pair?.cert, key: pair?.key, ca: pem.ca });
-    const revoked =
+    const findRevoked =
       crl === undefined
-        ? new Set<string>()
-        : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
+        ? undefined
+        : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.readRevocations(readFileSync(crl)));
     const { subject, validTo } = new X509Certificate(pem.cert);
     // despite its type, `subject` is undefined if a certificate has only alternative names
     log.info({ cert, subject: (subject as string | undefined)?.replaceAll('\n', ','), validTo }, 'using certificate');
     if (Date.parse(validTo) < machineTimeMs(systemClock)) {
       log.error({ cert, validTo }, `${cert} has expired, so connections will fail. Replace it`);
     }
-    return { pem, revoked };
+    return { pem, findRevoked };
   };
   const refresh = lastValidContent(files, load, (error) =>
     log.error({ files, error: messageOf(error) }, 'the changed certificates are invalid; keeping the previous ones'),
@@ -102,8 +96,7 @@ export async function tlsFromFiles(
     ...refresh().pem,
     current: () => refresh().pem,
     refuses(certificate) {
-      const { revoked } = refresh();
-      const serial = serialsOf(certificate).find((each) => lists?.isRevoked(revoked, each));
+      const serial = refresh().findRevoked?.(certificate);
       return serial === undefined ? whyNotAllowed(certificate, allowed) : `certificate ${serial} is revoked`;
     },
   };
