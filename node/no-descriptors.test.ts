@@ -137,7 +137,7 @@ const { OciCommands } = require('./runtime/oci/oci-runtime.ts');
 const folder = ${JSON.stringify(folder)};
 const commands = new OciCommands({ name: 'runc', path: folder + '/runc' }, folder);
 const roots = { isUnified: true, folders: new Map([['pids', folder]]), all: [] };
-const cgroups = new PodCgroups({ roots, log: { info() {} }, driver: 'cgroupfs', pidsMax: -1, pods: () => [] });
+const cgroups = new PodCgroups({ roots, log: { info() {} }, driver: 'cgroupfs', pidsMax: -1, allPods: {}, pods: () => [] });
 const checks = () => [
   machineFiles().then((files) => files.some(({ source }) => source.includes('/libc.'))),
   commands.whyNoMappedMounts().then((why) => why === undefined),
