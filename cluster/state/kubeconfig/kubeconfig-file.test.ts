@@ -139,4 +139,5 @@ void t.test('a kubeconfig stays as an editor has saved it, unless it names anoth
   for (const form of ['$&0', '"$&', 'https://127.0.0.1:1 # was $& before'])
     t.equal(afterUp(text.replace(layout.balancerUrl, form)), text, form);
   t.equal(afterUp(text.replace('server:', 'sever:')), text);
+  t.equal(afterUp(text.replace(/(?<=client-key-data: )\S+/, 'Z2FyYmFnZQ==')), text);
 });

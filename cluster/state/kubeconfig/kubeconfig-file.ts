@@ -80,7 +80,7 @@ function withCertificate(text: string, entry: KubeconfigEntry): string {
 
 /** Finds the fields without parsing the YAML, which would slow down each start. Group 2 is the value. */
 const neededField =
-  /\b(?:server|certificate-authority-data|client-certificate-data)["']?:\s+(["']?)([^\s"',{}]+)\1(?=[\s,}]|$)/g;
+  /\b(?:server|certificate-authority-data|client-(?:certificate|key)-data)["']?:\s+(["']?)([^\s"',{}]+)\1(?=[\s,}]|$)/g;
 
 /**
  * Returns a working kubeconfig in place of `text`. While $KUBECONFIG names this file, other tools add their clusters to
@@ -105,7 +105,7 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const pkcs8 = base64(readPkiFile(layout.pkiDir, 'admin.key'));
   const updated = withCertificate(present, entry).replaceAll(pkcs8, entry.key);
   const values = [...updated.matchAll(neededField)].map((found) => found[2]);
-  const needed = [entry.server, entry.authority, entry.certificate];
+  const needed = [entry.server, entry.authority, entry.certificate, entry.key];
   const isUsable = hasWholeKubeconfig(layout, present) && needed.every((value) => values.includes(value));
   const text = isUsable ? updated : repaired(layout, present, entry);
   if (text !== present) writeWholeSync(layout.kubeconfig, text, { isDurable });
