@@ -1,4 +1,4 @@
-import t from 'tap';
+import t, { type Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../kube-client.ts';
 import { pods } from '../resources.ts';
@@ -21,6 +21,15 @@ const isWeb = ({ metadata }: Pod): boolean => metadata?.labels?.['app'] === 'web
 
 const line = (second: number, text: string): string => `2026-01-02T03:04:0${second}Z ${text}\n`;
 
+async function startClient(t: Test, server = new FakeApiServer([pods])): Promise<KubeClient> {
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await server.close();
+  });
+  return client;
+}
+
 /** Answers each request for a log with the next text for its pod. A trailing `…` means that the stream stays open. */
 function withLogs(client: KubeClient, logs: Record<string, (string | Error)[]>, requests: string[] = []): KubeClient {
   return {
@@ -41,13 +50,7 @@ function withLogs(client: KubeClient, logs: Record<string, (string | Error)[]>, 
 }
 
 void t.test('podLogs merges and follows the logs of matching pods, including pods created later', async (t) => {
-  const server = new FakeApiServer([pods]);
-  const url = await server.listen();
-  const client = createKubeClient({ servers: [url] });
-  t.teardown(async () => {
-    await client.close();
-    await server.close();
-  });
+  const client = await startClient(t);
   for (const each of [pod('a', 'a1'), pod('b', 'b1'), pod('other', 'o1', { app: 'db' })]) {
     await client.resource(pods).create(each);
   }
@@ -81,12 +84,7 @@ void t.test('podLogs merges and follows the logs of matching pods, including pod
 void t.test(
   'following only new lines survives a restart of the kubelet, and asks for the lines of the gap',
   async (t) => {
-    const server = new FakeApiServer([pods]);
-    const client = createKubeClient({ servers: [await server.listen()] });
-    t.teardown(async () => {
-      await client.close();
-      await server.close();
-    });
+    const client = await startClient(t);
     await client.resource(pods).create(pod('a', 'a1'));
     const requests: string[] = [];
     const unknown = new ApiError(404, 'NotFound', 'pod "a" does not exist');
@@ -100,12 +98,7 @@ void t.test(
 );
 
 void t.test('podLogs stops following a pod that was deleted while its earlier lines were printed', async (t) => {
-  const server = new FakeApiServer([pods]);
-  const client = createKubeClient({ servers: [await server.listen()] });
-  t.teardown(async () => {
-    await client.close();
-    await server.close();
-  });
+  const client = await startClient(t);
   await client.resource(pods).create(pod('a', 'a1'));
   const gone = new ApiError(404, 'NotFound', 'pods "a" not found');
   const logs = withLogs(client, { a: [line(1, 'a1'), ...Array.from({ length: 100 }, () => gone)] });
@@ -117,12 +110,7 @@ void t.test('podLogs stops following a pod that was deleted while its earlier li
 });
 
 void t.test('podLogs reports a log that cannot be read, and refuses to read too many logs at once', async (t) => {
-  const server = new FakeApiServer([pods]);
-  const client = createKubeClient({ servers: [await server.listen()] });
-  t.teardown(async () => {
-    await client.close();
-    await server.close();
-  });
+  const client = await startClient(t);
   for (const each of [pod('a', 'a1'), pod('b', 'b1')]) await client.resource(pods).create(each);
   const problems: string[] = [];
   const logs = withLogs(client, { a: [new ApiError(500, '', 'the node is gone')], b: [line(1, 'b1')] });
@@ -136,11 +124,7 @@ void t.test('podLogs reports a log that cannot be read, and refuses to read too 
 
 void t.test('podLogs does not duplicate the lines of a restarted container', async (t) => {
   const server = new FakeApiServer([pods]);
-  const client = createKubeClient({ servers: [await server.listen()] });
-  t.teardown(async () => {
-    await client.close();
-    await server.close();
-  });
+  const client = await startClient(t, server);
   await client.resource(pods).create(pod('a', 'a1'));
   const again = `${line(3, 'new')}…`;
   const logs = withLogs(client, { a: [line(1, 'old'), line(2, 'exit'), again, again] });
@@ -156,12 +140,7 @@ void t.test('podLogs does not duplicate the lines of a restarted container', asy
 });
 
 void t.test('podLogs reports an error once while its retries fail in the same way', async (t) => {
-  const server = new FakeApiServer([pods]);
-  const client = createKubeClient({ servers: [await server.listen()] });
-  t.teardown(async () => {
-    await client.close();
-    await server.close();
-  });
+  const client = await startClient(t);
   await client.resource(pods).create(pod('a', 'a1'));
   const down = new ApiError(502, '', 'down');
   const logs = withLogs(client, { a: ['', down, down, line(1, 'back'), down, `${line(2, 'last')}…`] });
