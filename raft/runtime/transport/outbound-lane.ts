@@ -7,7 +7,14 @@ import type { Message } from '../../core/types.ts';
 import type { PeerAddress, TlsFiles } from '../types.ts';
 import { encodeMessages, messageBytes } from './message-codec.ts';
 import { dialUrl } from './dial-url.ts';
-import { answerBytesMax, identityFields, messagesPath, type Identity, type Lane } from './peer-protocol.ts';
+import {
+  answerBytesMax,
+  identityFields,
+  messagesPath,
+  removedRefusal,
+  type Identity,
+  type Lane,
+} from './peer-protocol.ts';
 
 /** The maximum size of each send queue to a peer. We drop messages that do not fit, which Raft tolerates. */
 const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 1024 * 1024, bulk: 64 * 1024 * 1024 };
@@ -50,7 +57,8 @@ export class OutboundLane {
   #attempts = 0;
   #backoffMs = backoffMinMs;
   #hasSkippedBackoff = false;
-  #lastTrouble = '';
+  /** the last logged failure of each URL */
+  readonly #troubles = new Map<string, string>();
   #cancelTimer: () => void = () => {};
   #upSinceMs = 0;
   /** the last stream broke and there is no new one yet, so the peer may be gone */
@@ -134,7 +142,7 @@ export class OutboundLane {
     this.#inDoubt = false;
     this.#cancelVerdict();
     this.#upSinceMs = systemClock.monotonicMs();
-    this.#lastTrouble = '';
+    this.#troubles.clear();
     this.#options.log.debug({ peer: this.#options.peer.id, url, lane: this.#options.lane }, 'connected to peer');
     this.#options.onUp();
   }
@@ -145,9 +153,10 @@ export class OutboundLane {
     this.#cancelTimer();
     this.#disconnect();
     if (this.#stopped) return;
-    const removed = code === grpcCode.permissionDenied; // see removedRefusal
-    if (removed) this.#options.onRemoved();
-    const refused = removed || code === grpcCode.failedPrecondition; // see checkCaller
+    const denied = code === grpcCode.permissionDenied;
+    // a proxy between the members can deny a call, too
+    if (denied && text === removedRefusal(this.#options.own.id).message) this.#options.onRemoved();
+    const refused = denied || code === grpcCode.failedPrecondition; // see checkCaller
     if (wasUp && !refused) {
       // A broken connection alone does not mean that the peer is gone. We report it as gone only if it
       // accepts no new connection.
@@ -169,11 +178,11 @@ export class OutboundLane {
   }
 
   #reconnectLater(trouble: string, delayMs: number): void {
-    if (trouble !== this.#lastTrouble) {
+    if (trouble !== this.#troubles.get(this.url)) {
       const { peer, lane, log } = this.#options;
       const fields = { peer: peer.id, urls: peer.urls, lane, trouble };
       if (lane === 'urgent') log.warn(fields, 'no connection to peer; trying again until it answers');
-      this.#lastTrouble = trouble;
+      this.#troubles.set(this.url, trouble);
     }
     this.#cancelTimer = systemClock.after(delayMs, () => this.#connect());
   }
