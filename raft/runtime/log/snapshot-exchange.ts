@@ -1,4 +1,4 @@
-import type { Clock } from '../../../base/clock.ts';
+import { sleep, type Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ConfState, LogIndex, Message, NodeId, Term } from '../../core/types.ts';
@@ -14,6 +14,8 @@ import type { StateMachine } from '../types.ts';
 const sendsMax = 2;
 /** For this long after sending a snapshot, the leader does not compact the log entries that follow it (as in etcd). */
 const followUpMs = 30_000;
+/** The delays after consecutive failures to send a snapshot, for example to a full disk. The last one repeats. */
+const retryDelaysMs = [0, 1_000, 3_000, 10_000];
 
 export interface SnapshotExchangeHost {
   readonly stateMachine: StateMachine;
@@ -39,11 +41,17 @@ export class SnapshotExchange {
   /** for each follower, the index of the snapshot that it is receiving or has just received */
   readonly #imageIndexes = new Map<NodeId, LogIndex>();
   readonly #cancelFollowUps = new Map<NodeId, () => void>();
+  /** the number of failures since a snapshot last arrived at any follower */
+  #failures = 0;
   #receiving = false;
-  #stopped = false;
+  readonly #stopping = new AbortController();
 
   constructor(host: SnapshotExchangeHost) {
     this.#host = host;
+  }
+
+  get #stopped(): boolean {
+    return this.#stopping.signal.aborted;
   }
 
   /** Sends a snapshot that is at least as new as the one that the Raft core's message `offer` names. */
@@ -55,8 +63,12 @@ export class SnapshotExchange {
     }
     const done = this.#send(offer).then(
       () => this.#finish(offer.to, 'finished'),
-      (error: unknown) => {
-        this.#host.log.warn({ peer: offer.to, error: messageOf(error) }, 'could not send a snapshot; trying again');
+      async (error: unknown) => {
+        const { log, clock } = this.#host;
+        log.warn({ peer: offer.to, error: messageOf(error) }, 'could not send a snapshot; trying again');
+        this.#imageIndexes.delete(offer.to);
+        const delayMs = retryDelaysMs[Math.min(this.#failures++, retryDelaysMs.length - 1)]!;
+        if (delayMs > 0) await sleep(delayMs, clock, this.#stopping.signal).catch(() => {});
         this.#finish(offer.to, 'failed');
       },
     );
@@ -90,7 +102,7 @@ export class SnapshotExchange {
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#stopping.abort();
     for (const cancel of this.#cancelFollowUps.values()) cancel();
     await Promise.all(this.#sending.values());
   }
@@ -98,8 +110,8 @@ export class SnapshotExchange {
   #finish(peer: NodeId, outcome: 'finished' | 'failed'): void {
     this.#sending.delete(peer);
     if (this.#stopped) return;
-    if (outcome === 'failed') this.#imageIndexes.delete(peer);
-    else {
+    if (outcome === 'finished') {
+      this.#failures = 0;
       const cancel = this.#host.clock.after(followUpMs, () => this.#imageIndexes.delete(peer));
       this.#cancelFollowUps.set(peer, cancel);
     }
