@@ -9,8 +9,10 @@ import { isMissing, undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { nextTurn } from '../../base/time/slices.ts';
+import { OnePerKey } from '../../base/one-per-key.ts';
 import { BackendError, visitEntries } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, VisitEntry, WriteOp } from './backend.ts';
+import { damagedStore, openError } from './level-errors.ts';
 import { cutAtGap } from './level-files/cut-at-gap.ts';
 import { holdLiveTables } from './level-files/live-tables.ts';
 import { filesInUse } from './level-files/manifest.ts';
@@ -53,29 +55,6 @@ const readBatchBytes = 1024 * 1024;
 const replaceBatchBytes = 4 * 1024 * 1024;
 const opsPerTurn = 5000;
 const views = { keyEncoding: 'view', valueEncoding: 'view' } as const;
-
-function damagedStore(location: string, detail: string, options?: ErrorOptions): BackendError {
-  const advice = 'move the data directory away and let this member join again, or restore a backup';
-  return new BackendError('corrupt', `the store ${location} is damaged (${detail}): ${advice}`, options);
-}
-
-function openError(location: string, error: unknown): BackendError {
-  const cause = (error as { cause?: { code?: string; message?: string } }).cause;
-  const detail = cause?.message ?? String(error);
-  if (cause?.code === 'LEVEL_LOCKED') {
-    return new BackendError('in-use', `the store ${location} is in use by another process`, { cause: error });
-  }
-  // remove the path before matching, because a folder may have a name such as "corruption-test"
-  const reason = detail.replaceAll(location, '');
-  if (/no space left/i.test(reason)) {
-    const advice = 'no acknowledged write is lost; free space on its file system, then start the member again';
-    return new BackendError('unusable', `cannot open the store ${location}: ${detail}: ${advice}`, { cause: error });
-  }
-  if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(reason)) {
-    return damagedStore(location, detail, { cause: error });
-  }
-  return new BackendError('unusable', `cannot open the store ${location}: ${detail}`, { cause: error });
-}
 
 /** Throws if a table is damaged. LevelDB would not notice, and a compaction would give bad data valid checksums. */
 async function refuseDamagedTables(location: string): Promise<void> {
@@ -195,6 +174,7 @@ export class LevelBackend implements Backend {
   /** reused for each write, because a dropped batch keeps its memory until the next garbage collection */
   #batch: RawBatch;
   #lastWrite: Promise<void> = Promise.resolve();
+  readonly #compactions = new OnePerKey();
   /** an upper bound of the current log's size */
   #logBytes = 0;
   #isWritten = false;
@@ -340,8 +320,13 @@ export class LevelBackend implements Backend {
     await this.#removeOthers();
   }
 
-  /** Compacts in LevelDB's thread. A compaction starts by closing the current log, so we sync first; see `#write`. */
-  async compact(): Promise<void> {
+  /** Compactions run one at a time, because each blocks a thread of the pool that also writes the Raft log. */
+  compact(): Promise<void> {
+    return this.#compactions.run('', () => this.#compact());
+  }
+
+  /** A compaction starts by closing LevelDB's current log, so we sync first; see `#write`. */
+  async #compact(): Promise<void> {
     let compacting: Promise<void> | undefined;
     await this.#enqueueWrite(async () => {
       await this.sync();
