@@ -56,20 +56,22 @@ interface Loaded {
   readonly place: Target;
   readonly clusterId: string | undefined;
   readonly state: StoreState;
+  readonly commitRevision: number;
 }
 
 /** Finds members that belong to another cluster, and members whose data differs at the same revision. */
 function differences(loaded: readonly Loaded[]): Fault[] {
   const [first, ...others] = loaded;
   if (first === undefined) return [];
-  return others.flatMap(({ place, clusterId, state }) => {
+  return others.flatMap(({ place, clusterId, state, commitRevision }) => {
     if (clusterId !== first.clusterId) {
       const what = `it belongs to cluster ${clusterId}, but ${first.place.name} belongs to cluster ${first.clusterId}`;
       return [{ file: place.directory, what }];
     }
     if (state.mvcc.compactRevision !== first.state.mvcc.compactRevision) return []; // the hashes are not comparable
-    const revision = Math.min(state.mvcc.revision, first.state.mvcc.revision);
-    if (revision < 2 || state.mvcc.hash(revision).hash === first.state.mvcc.hash(revision).hash) return [];
+    const revision = Math.min(commitRevision, first.commitRevision);
+    if (revision < Math.max(2, state.mvcc.compactRevision)) return [];
+    if (state.mvcc.hash(revision).hash === first.state.mvcc.hash(revision).hash) return [];
     return [
       { file: place.directory, what: `its data at revision ${revision} differs from that of ${first.place.name}` },
     ];
@@ -121,7 +123,9 @@ export async function verify(directory: string): Promise<void> {
     show(place.name, { ...report, faults: found });
     faults += found.length;
     const { identity, state } = report;
-    if (state !== undefined) loaded.push({ place, clusterId: identity?.clusterId, state });
+    if (state === undefined) continue;
+    const { commitRevision = state.mvcc.revision } = report;
+    loaded.push({ place, clusterId: identity?.clusterId, state, commitRevision });
   }
   if (targets.length === 0) throw new UserError(`no replica of the cluster in ${directory} has data`);
   const different = differences(loaded);

@@ -16,7 +16,7 @@ import {
   recordValue,
 } from '../state-machine/records.ts';
 import { loadState } from '../state-machine/store-state.ts';
-import { applyEntry } from '../state-machine/apply-entry.ts';
+import { applyEntry, noSink } from '../state-machine/apply-entry.ts';
 import { authKey } from '../state-machine/auth-records.ts';
 import { compareLogAndStore, type Comparison } from './log-against-store.ts';
 
@@ -82,6 +82,13 @@ class Member {
     return compareLogAndStore('/store', state, log, identity);
   }
 
+  /** The result of `verify` for an empty store, if the log begins at `mark` and is committed up to `commit`. */
+  async compareUnapplied(mark: { kind: string; index: number }, commit: number): Promise<Comparison> {
+    const entries = this.entries.filter(({ index }) => index > mark.index);
+    const log = { mark: { ...mark, logStart: mark }, entries, hardState: { commit } } as unknown as OfflineLog;
+    return compareLogAndStore('/store', await loadState(new MemoryBackend(), noSink), log, identity);
+  }
+
   /** Corrupts one byte of the value that was written at this revision. */
   async damage(revision: number): Promise<void> {
     const key = recordKey({ modRevision: revision, sub: 0 });
@@ -113,6 +120,24 @@ void t.test('log against store: transactions’ values are compared, and a wrong
     { what: '"o4", which entry 16 of the log puts, has another value in the store, at revision 14' },
   ]);
 });
+
+void t.test(
+  'log against store: only committed entries that continue the store give a revision to compare',
+  async (t) => {
+    const member = new Member();
+    for (let i = 0; i < 5; i++) await member.do({ put: put('key', `value ${i}`) });
+    for (let commit = 1; commit <= 6; commit++) {
+      const found = await member.compareUnapplied({ kind: 'boot', index: 1 }, commit);
+      t.hasStrict(found, { faults: [], commitRevision: commit });
+      t.match(found.text, /5 more applied on top, to revision 6$/);
+    }
+    t.strictSame(await member.compareUnapplied({ kind: 'reset', index: 4 }, 6), {
+      text: 'the member stopped while it restored a snapshot; its next start finishes the restore',
+      faults: [],
+      compared: false,
+    });
+  },
+);
 
 void t.test('log against store: deletions, ranges, nested transactions and lease revocation', async (t) => {
   const member = new Member();

@@ -18,6 +18,8 @@ export interface Comparison {
   readonly faults: readonly Fault[];
   /** false if the log has no entries that can be checked against the store, or too few of them */
   readonly compared: boolean;
+  /** the revision after the last entry that is known to be committed; absent if the log could not be applied */
+  readonly commitRevision?: number;
 }
 
 function sweep(mvcc: MvccStore): void {
@@ -112,14 +114,22 @@ export async function compareLogAndStore(
   identity: Identity,
 ): Promise<Comparison> {
   const { appliedIndex } = stored;
+  if (appliedIndex < log.mark.index && log.mark.kind !== 'boot') {
+    const text = 'the member stopped while it restored a snapshot; its next start finishes the restore';
+    return { text, faults: [], compared: false };
+  }
   const applied = log.entries.filter(({ index }) => index <= appliedIndex);
   const complete = isComplete(log, identity);
   try {
     const found = complete ? await compareAll(directory, stored, applied) : compareSome(directory, stored, applied);
     const rest = log.entries.filter(({ index }) => index > appliedIndex);
-    for (const entry of rest) applyEntry(stored, entry);
+    let commitRevision = stored.mvcc.revision;
+    for (const entry of rest) {
+      applyEntry(stored, entry);
+      if (entry.index <= log.hardState.commit) commitRevision = stored.mvcc.revision;
+    }
     const behind = rest.length === 0 ? '' : `; ${rest.length} more applied on top, to revision ${stored.mvcc.revision}`;
-    return { ...found, text: found.text + behind };
+    return { ...found, text: found.text + behind, commitRevision };
   } catch (error) {
     const what = `an entry of the log cannot be applied: ${(error as Error).message}`;
     return { text: 'not compared', faults: [{ file: directory, what }], compared: false };

@@ -25,6 +25,8 @@ export interface VerifyReport {
   readonly removed?: boolean;
   /** the store's state after replaying the whole log; undefined if the store is missing or unreadable */
   readonly state: StoreState | undefined;
+  /** members must agree up to this revision; a leader may replace later ones. Absent if all of `state` is committed */
+  readonly commitRevision?: number;
 }
 
 export type DirectoryKind = 'member' | 'raft' | 'store';
@@ -109,10 +111,10 @@ async function verifyMember(directory: string): Promise<VerifyReport> {
   if (together.length > 0 || raft.log === undefined || state === undefined || identity === undefined) {
     return { directory, lines, faults, identity, removed, state };
   }
-  const comparison = await compareLogAndStore(storeDir, state, raft.log, identity);
-  lines.push(`log against store: ${comparison.text}`);
-  const notCompared = comparison.compared ? {} : { notCompared: comparison.text };
-  return { directory, lines, faults: [...faults, ...comparison.faults], ...notCompared, identity, removed, state };
+  const { text, compared, ...found } = await compareLogAndStore(storeDir, state, raft.log, identity);
+  lines.push(`log against store: ${text}`);
+  const notCompared = compared ? {} : { notCompared: text };
+  return { directory, lines, ...found, faults: [...faults, ...found.faults], ...notCompared, identity, removed, state };
 }
 
 async function verifyKind(directory: string, kind: DirectoryKind): Promise<VerifyReport> {
