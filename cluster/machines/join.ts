@@ -4,7 +4,7 @@
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -13,6 +13,7 @@ import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { valueAt } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { linkFileOf, linkName, saveTable } from '../state/config/machine-table.ts';
@@ -142,17 +143,14 @@ export async function describeJoin(options: JoinOptions, say: ReportProgress): P
   const { token, own } = options;
   const { dataDir } = own.config;
   checkCanLink(layoutOf(own.config));
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-join-'));
-  try {
+  return withTemporaryFolder(join(tmpdir(), 'kuorum-join-'), async (folder) => {
     const identity = await ensureIdentity(hasAsked(dataDir, token) ? join(dataDir, linkName) : folder);
     const request = { service: 'offer', ...joinRequestOf(options) };
     const { layout, listening, steps } = await checkOffer(identity, request, options, say);
     await withPort(identity, listening, (place) => askInviter(identity, token, { ...request, ...place }));
     const parts = [...layout.replicas, ...layout.nodes].map(({ name }) => name).join(', ') || 'no replica or node';
     return [`join the cluster as the machine ${machineName(options)}, with ${parts}`, ...steps.map(stepText)];
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  });
 }
 
 async function enter(identity: Identity, options: JoinOptions, say: ReportProgress): Promise<Layout> {
