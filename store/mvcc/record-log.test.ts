@@ -247,6 +247,28 @@ void t.test('history and keys are unchanged by compaction and repacking', (t) =>
   t.end();
 });
 
+void t.test('memory follows the live records, whatever the sizes of the compacted ones', (t) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const random = seededRandom(seed);
+    const log = new RecordLog({ slotsMin: 16, slotsMax: 64, bytesMin: 1024, bytesMax: 16_384 });
+    const keys = new Map<string, Held>();
+    const large = 'v'.repeat(2 ** (8 + random.below(6)));
+    for (let revision = 2; revision < 1000; revision++) {
+      const name = random.below(2) === 0 ? 'rewritten' : `kept ${revision}`;
+      const held = keys.get(name) ?? new Held(log, name);
+      keys.set(name, held);
+      held.put(revision, name === 'rewritten' ? large : 'small');
+      if (held.positions.length > 1) held.dropOldest();
+    }
+    log.settleBefore(1000);
+    log.repack(Infinity, { moved: (from, to) => keys.get(log.name(from))!.moved(from, to) });
+    const liveBytes = [...keys.values()].reduce((sum, { positions }) => sum + log.message(positions[0]!).length, 0);
+    const heldBytes = log.segments.reduce((sum, { usedBytes }) => sum + usedBytes, 0);
+    t.ok(heldBytes <= 4 * liveBytes + 16_384, `seed ${seed}: ${heldBytes} bytes hold ${liveBytes}`);
+  }
+  t.end();
+});
+
 void t.test('the number of segments follows the size of the data, whatever the sizes of its records', (t) => {
   for (let seed = 1; seed <= 40; seed++) {
     const random = seededRandom(seed);

@@ -31,7 +31,7 @@ export interface SegmentLimits {
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
 
-/** a settled segment (one that has left the history) is repacked if its fraction of live records is below this */
+/** a settled segment (one that has left the history) is repacked if less than this fraction of it is live */
 const liveShareMin = 1 / 4;
 
 /** An object that stores positions of records. The log notifies it when a record moves. */
@@ -177,7 +177,7 @@ export class RecordLog {
   }
 
   /** all segments in no particular order, for measurements */
-  get segments(): Pick<RecordSegment, 'count' | 'live' | 'settled' | 'sizeBytes'>[] {
+  get segments(): Pick<RecordSegment, 'count' | 'live' | 'settled' | 'sizeBytes' | 'usedBytes'>[] {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 
@@ -185,7 +185,7 @@ export class RecordLog {
   drop(position: Position): void {
     const segment = this.#at(position);
     segment.setPrevious(position & slotMask, droppedMark);
-    segment.live--;
+    segment.release(position & slotMask);
     if (segment.settled) this.#tidy(segment);
   }
 
@@ -225,7 +225,7 @@ export class RecordLog {
         const from = (segment.id << slotBits) | segment.moved++;
         if (this.isDropped(from)) continue;
         keeper.moved(from, this.#appendSettled(this.read(from), this.previous(from)));
-        segment.live--;
+        segment.release(from & slotMask);
       }
       if (segment.live > 0) break;
       this.#free(segment);
@@ -265,7 +265,7 @@ export class RecordLog {
 
   #tidy(segment: RecordSegment): void {
     if (segment.live === 0) this.#free(segment);
-    else if (segment.live < segment.count * liveShareMin) this.#sparse.add(segment);
+    else if (segment.liveShare < liveShareMin) this.#sparse.add(segment);
   }
 
   #free(segment: RecordSegment): void {

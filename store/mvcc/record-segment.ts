@@ -38,14 +38,15 @@ const slackMax = 1 / 4;
 export class RecordSegment {
   /** this segment's index in the RecordLog's array of segments */
   readonly id: number;
-  /** the number of records that are still in use, as a key's current value or history */
-  live = 0;
   /** true if the segment is full and older than the last compaction; it may still hold keys' current values */
   settled = false;
   /** the records in slots 0 to `moved - 1` have been moved to another segment */
   moved = 0;
   #count = 0;
+  #live = 0;
   #used = 0;
+  /** the size of the messages that are no longer in use */
+  #releasedBytes = 0;
   #slots: number;
   #numbers: Float64Array;
   #words: Uint32Array;
@@ -69,6 +70,16 @@ export class RecordSegment {
 
   get count(): number {
     return this.#count;
+  }
+
+  /** the number of records that are still in use, as a key's current value or history */
+  get live(): number {
+    return this.#live;
+  }
+
+  /** the fraction of the records that is still in use, by number or by size, whichever is less */
+  get liveShare(): number {
+    return Math.min(this.#live / this.#count, 1 - this.#releasedBytes / this.#used);
   }
 
   /** the size of the messages */
@@ -118,8 +129,14 @@ export class RecordSegment {
       bytesHash(this.#data, this.#valueAt(slot, valueLength), valueLength, keyHash),
       record,
     );
-    this.live++;
+    this.#live++;
     return slot;
+  }
+
+  /** Counts a record as no longer in use. It stays readable. */
+  release(slot: number): void {
+    this.#live--;
+    this.#releasedBytes += this.#messageBytes(slot);
   }
 
   modRevision(slot: number): number {
@@ -202,8 +219,7 @@ export class RecordSegment {
 
   /** the record as a protobuf message; see record-message.ts */
   message(slot: number): Uint8Array {
-    const at = this.#messageAt(slot);
-    return this.#view(at, (slot + 1 < this.#count ? this.#messageAt(slot + 1) : this.#used) - at);
+    return this.#view(this.#messageAt(slot), this.#messageBytes(slot));
   }
 
   /** the size of key and value */
@@ -259,6 +275,10 @@ export class RecordSegment {
 
   #messageAt(slot: number): number {
     return this.#words[slot * wordsPerSlot + messageAt]!;
+  }
+
+  #messageBytes(slot: number): number {
+    return (slot + 1 < this.#count ? this.#messageAt(slot + 1) : this.#used) - this.#messageAt(slot);
   }
 
   #keyAt(slot: number): number {
