@@ -20,7 +20,7 @@ export interface MemberPlatform extends PortPlatform {
   openRaft(options: RaftNodeOptions): Promise<RaftNode>;
   openBackend(dir: string, log: Log): Promise<Backend>;
   /** sends requests between members outside Raft; without it, no member can join a running cluster */
-  callPeer?(tls: TlsFiles | undefined): CallPeer;
+  callPeer?(tls: TlsFiles | undefined, reuseUntil?: AbortSignal): CallPeer;
   readonly holdPorts?: HoldPorts;
   /** resolves host names to compare peer URLs by address; if absent, they are compared as strings */
   readonly resolveHost?: ResolveHost;

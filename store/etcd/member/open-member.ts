@@ -338,7 +338,7 @@ class Member implements EtcdMember {
       leaving: this.#leaving.signal,
       counts: new MemberCounts(this.#clock, this.#options.log, this.#options.slowRequestMs),
       askPeer: askPeerThrough(
-        this.#platform.callPeer?.(this.#options.peerTls),
+        this.#platform.callPeer?.(this.#options.peerTls, this.#leaving.signal),
         () => this.#started,
         this.#requestTimeoutMs,
       ),

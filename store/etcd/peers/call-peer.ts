@@ -1,18 +1,40 @@
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import { clientTls } from '../../../wire/grpc/tls.ts';
 import { dialUrl } from '../../../raft/runtime/transport/dial-url.ts';
 import type { TlsFiles } from '../../../raft/runtime/types.ts';
-import type { CallPeer } from '../driver/ask-peer.ts';
+import { jsonCodec, type CallPeer } from '../driver/ask-peer.ts';
 
-/** Returns a function that calls a peer. It opens a new connection each time, because these calls are rare. */
-export const callPeerOver =
-  (tls: TlsFiles | undefined): CallPeer =>
-  async (url, path, request, timeoutMs) => {
-    const client = new GrpcClient(dialUrl(url), tls && clientTls(tls));
-    try {
-      const answer = await client.unary(path, Buffer.from(JSON.stringify(request)), timeoutMs);
-      return JSON.parse(Buffer.from(answer).toString()) as object;
-    } finally {
-      client.close();
-    }
+/** A connection takes new calls for this long. It is short, so that a connection that has died needs no detection. */
+const reuseMs = 1_000;
+
+interface Connection {
+  readonly client: GrpcClient;
+  readonly calls: Set<Promise<unknown>>;
+}
+
+/**
+ * Returns a function that calls a peer. Until `reuseUntil` aborts, calls in quick succession share a connection.
+ * Without it, each call has its own.
+ */
+export function callPeerOver(tls: TlsFiles | undefined, reuseUntil = AbortSignal.abort()): CallPeer {
+  const connections = new Map<string, Connection>();
+  const retire = async (url: string, { client, calls }: Connection): Promise<void> => {
+    await sleep(reuseMs, systemClock, reuseUntil).catch(() => {});
+    connections.delete(url);
+    await Promise.allSettled(calls);
+    client.close();
   };
+  return async (url, path, request, timeoutMs) => {
+    let connection = connections.get(url);
+    if (connection === undefined) {
+      connection = { client: new GrpcClient(dialUrl(url), tls && clientTls(tls)), calls: new Set() };
+      connections.set(url, connection);
+      void retire(url, connection);
+    }
+    const { client, calls } = connection;
+    const call = client.unary(path, jsonCodec.encode(request), timeoutMs);
+    calls.add(call);
+    return jsonCodec.decode(await call.finally(() => calls.delete(call))) as object;
+  };
+}
