@@ -57,11 +57,14 @@ export class JoinTracker {
 
   start(publish: Publish, proposer: Proposer, barrier: ReadBarrier): void {
     this.#options.signal.addEventListener('abort', () => this.#waiting.wakeAll());
-    void this.#repeat(() => this.#publish(publish, proposer));
+    const published = this.#repeat(() => this.#publish(publish, proposer));
     void this.#repeat(async () => {
       await this.wait();
       await barrier.wait();
       this.#resolveReady();
+      // an earlier run of this member may have published other URLs, and stopped before it applied them
+      await published;
+      await this.#publish(publish, proposer);
     });
   }
 
