@@ -128,7 +128,7 @@ void t.test(
     for (let i = 0; i < 5; i++) await member.do({ put: put('key', `value ${i}`) });
     for (let commit = 1; commit <= 6; commit++) {
       const found = await member.compareUnapplied({ kind: 'boot', index: 1 }, commit);
-      t.hasStrict(found, { faults: [], commitRevision: commit });
+      t.strictSame([found.faults, found.commitRevision], [[], commit]);
       t.match(found.text, /5 more applied on top, to revision 6$/);
     }
     t.strictSame(await member.compareUnapplied({ kind: 'reset', index: 4 }, 6), {
