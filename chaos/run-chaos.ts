@@ -7,7 +7,7 @@ import { messageOf } from '../base/user-error.ts';
 import { version } from '../base/version.ts';
 import { saveRecording } from '../library/testkit/save-recording.ts';
 import type { History } from '../check/history.ts';
-import { findLeakedResources } from './judge/left-behind.ts';
+import { findLeakedResources } from './judge/leaked-resources.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { followReadiness } from './cluster/follow-readiness.ts';
 import { prepare } from './parts/prepare.ts';

@@ -15,7 +15,7 @@ export { withChoices } from './state/config/with-choices.ts';
 export { Cluster } from './local-cluster.ts';
 export type { LinkMode } from './processes/faults/link-proxy.ts';
 export { PeerNetwork } from './processes/faults/peer-network.ts';
-export { deleteLeftoverFolders } from './state/folders/left-files.ts';
+export { deleteLeftoverFolders } from './state/folders/leftover-folders.ts';
 export { mergeKubeconfig, mergedText, removeMerged } from './state/kubeconfig/merged-contexts.ts';
 export { notifyReady, takeNotifySocket } from './processes/lifecycle/notify-systemd.ts';
 export { exportSettingsOf } from './components/log-export/export-settings.ts';

@@ -7,7 +7,7 @@ import t from 'tap';
 function runStarved(code: string, setup = '', ready = '0') {
   const program = `${setup}
 const { runRulesProgram } = require('../base/system/run-rules-program.ts');
-const { waitForFile } = require('./runtime/container/appearing-file.ts');
+const { waitForFile } = require('./runtime/container/wait-for-file.ts');
 const { NetworkDialer } = require('./runtime/pod/network-dialer.ts');
 const { runProgram } = require('./runtime/run-program.ts');
 const { mkdirSync, openSync, writeSync } = require('node:fs');

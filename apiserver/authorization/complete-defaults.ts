@@ -5,7 +5,7 @@
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
-import { missingRights } from './rule-cover.ts';
+import { missingRights } from './missing-rights.ts';
 
 /** the server adds missing rules and subjects to an object unless this annotation is `false` */
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';

@@ -9,7 +9,7 @@ import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import type { PolicySource } from './policy-reader.ts';
 import type { RbacAuthorizer } from './rbac-authorizer.ts';
-import { missingRights } from './rule-cover.ts';
+import { missingRights } from './missing-rights.ts';
 import { privilegedGroup } from './union-authorizer.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';

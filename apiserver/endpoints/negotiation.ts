@@ -1,6 +1,6 @@
 import { lookupTable } from '../../base/lookup-table.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
-import { omitsManagedFields } from '../../api/meta/own-query.ts';
+import { omitsManagedFields } from '../../api/meta/omit-managed-fields.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { RequestContext } from '../request/request-context.ts';
 

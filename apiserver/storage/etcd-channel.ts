@@ -4,7 +4,7 @@ import { etcdCoreProto } from '../../wire/proto/etcd.ts';
 import { loadProto } from '../../wire/proto/load.ts';
 import { grpcCode } from '../../wire/grpc/server.ts';
 import { isCallFailure, type EtcdStream, type EtcdTransport, type StreamListener } from './etcd-transport.ts';
-import { TransferAwareCalls } from './patient-calls.ts';
+import { TransferAwareCalls } from './transfer-aware-calls.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);
 

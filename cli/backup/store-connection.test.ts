@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { createCa } from '../../base/crypto/certificate.ts';
-import { layoutOn } from '../../cluster/members/testing/made-up-machines.ts';
+import { layoutOn } from '../../cluster/members/testing/fake-machines.ts';
 import { noteStart, stateOf } from '../../cluster/processes/processes.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { saveTable } from '../../cluster/state/config/machine-table.ts';

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { flagOf } from '../../base/text/flag-of.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
-import { killDescendantsOnExit } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/kill-descendants.ts';
 import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { programPaths } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';

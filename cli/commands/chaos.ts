@@ -6,7 +6,7 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { checkCommand } from '../../base/system/check-command.ts';
-import { killDescendantsOnExit } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/kill-descendants.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';

@@ -8,7 +8,7 @@ import { endSignals } from '../../base/system/end-signals.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { checkCommand } from '../../base/system/check-command.ts';
-import { killDescendantsOnExit } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/kill-descendants.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';

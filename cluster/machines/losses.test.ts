@@ -1,7 +1,7 @@
 import t from 'tap';
 import { checkOthersAreLost } from '../plan/plan-recovery.ts';
-import { lossesText } from '../members/status/losses.ts';
-import { reportsOf, tableOf } from '../members/testing/made-up-machines.ts';
+import { lossesText } from '../members/status/fault-tolerance.ts';
+import { reportsOf, tableOf } from '../members/testing/fake-machines.ts';
 
 const serve = (names: string): string =>
   names

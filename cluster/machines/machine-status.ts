@@ -11,15 +11,15 @@ import {
 } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
-import { answerOf, type RemoteResult } from '../link/asked.ts';
+import { answerOf, type RemoteResult } from '../link/remote-result.ts';
 import { addressFileOf } from '../link/link.ts';
 import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../members/status/cluster-status.ts';
 import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../members/status/cluster-status.ts';
 import { disagreements } from '../members/status/disagreements.ts';
 import { askMachines, ownFacts, type MachineReport, type Reports } from '../members/status/machine-report.ts';
-import { lossesText, newestTable } from '../members/status/losses.ts';
+import { lossesText, newestTable } from '../members/status/fault-tolerance.ts';
 import { versionOf } from '../processes/processes.ts';
-import { splitBrainWarnings } from './rivals.ts';
+import { splitBrainWarnings } from './split-brain.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { layoutOn } from '../members/testing/made-up-machines.ts';
+import { layoutOn } from '../members/testing/fake-machines.ts';
 import { checkSameCluster } from '../state/layout/state.ts';
 import type { Host } from './admission.ts';
 import { isLinkNeeded, removeMachine } from './remove-machine.ts';

@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { explainRefusal } from './store-refusal.ts';
-import { localStoreConnector, type ReachedMember, type StoreConnector } from './store-reach.ts';
+import { localStoreConnector, type ReachedMember, type StoreConnector } from './store-connector.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { withOnlyOwnReplicas } from '../state/config/machine-table.ts';
-import { tableOf } from './testing/made-up-machines.ts';
+import { tableOf } from './testing/fake-machines.ts';
 import { nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
 
 const { network } = parseClusterConfig('', '/');

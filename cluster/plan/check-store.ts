@@ -9,7 +9,7 @@ import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { askEtcd, authRefusal, hasClusterKey } from '../members/status/ask-etcd.ts';
 import { runningComponents } from '../processes/processes.ts';
-import { foundersOfLeftData } from './left-data.ts';
+import { foundersOfLeftData } from './leftover-data.ts';
 
 const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/user-error.ts';
 import { type Machines, otherMachines } from '../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../state/layout/layout.ts';
 import { findState } from '../state/layout/state.ts';
-import { type RemoteResult, answerOf } from '../link/asked.ts';
+import { type RemoteResult, answerOf } from '../link/remote-result.ts';
 import { isRejoining } from '../members/damage.ts';
 import type { MemberView } from '../members/healing-obstacle.ts';
 import { replicaRoles } from '../members/replica-roles.ts';

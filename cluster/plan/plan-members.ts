@@ -5,7 +5,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, ownMachine, type Machine, type Machines, replicaNamesOf } from '../state/config/machine-table.ts';
 import { pausedText } from '../state/layout/component-names.ts';
-import { answerOf, type RemoteResult } from '../link/asked.ts';
+import { answerOf, type RemoteResult } from '../link/remote-result.ts';
 import { healingObstacle, type MemberView } from '../members/healing-obstacle.ts';
 import type { ReplicaRoles } from '../members/replica-roles.ts';
 import { nextVoterChange, withoutMachine } from '../members/table-changes.ts';

@@ -1,7 +1,7 @@
 /** Pure functions that plan `kuorum recover` for a local cluster. */
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, otherMachines, ownMachine, type Machine, type Machines } from '../state/config/machine-table.ts';
-import { answerOf } from '../link/asked.ts';
+import { answerOf } from '../link/remote-result.ts';
 import type { Reports } from '../members/status/machine-report.ts';
 import { type Finding, chooseSurvivor, highestTermOf, survivorsOf } from './choose-survivor.ts';
 import type { Step } from './steps/steps.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { layoutOn } from '../members/testing/made-up-machines.ts';
+import { layoutOn } from '../members/testing/fake-machines.ts';
 import { portAdvice } from './ports.ts';
 
 void t.test("portAdvice's range covers the replicas of all machines", async (t) => {

@@ -12,8 +12,8 @@ import { PodFilter } from './pod-filter.ts';
 import { interPodAffinityFilter, interPodAffinityScore } from './plugins/inter-pod-affinity.ts';
 import { podTopologySpreadFilter, podTopologySpreadScore } from './plugins/pod-topology-spread.ts';
 import { StoredObjects } from './testing/stored-objects.ts';
-import { affinityRefusal, affinityScore, spreadRefusal, spreadScore } from './testing/plain-judgement.ts';
-import type { PlainCluster } from './testing/plain-judgement.ts';
+import { affinityRefusal, affinityScore, spreadRefusal, spreadScore } from './testing/reference-plugins.ts';
+import type { PlainCluster } from './testing/reference-plugins.ts';
 
 const host = 'kubernetes.io/hostname';
 const keys = ['zone', 'rack', host];

@@ -16,7 +16,7 @@ import { KubeletServer } from './server/kubelet-server.ts';
 import { DiskStats } from './stats/disk-stats.ts';
 import { UsageReader } from './stats/usage-reader.ts';
 import { StaticPods } from './static/static-pods.ts';
-import type { KubeletEnvironment } from './surroundings.ts';
+import type { KubeletEnvironment } from './kubelet-environment.ts';
 
 /** The parts of a kubelet that its static pods, its server and its housekeeping depend on. */
 export interface ServiceParts {

@@ -1,6 +1,6 @@
 import type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 import { NodeKubelet } from './node-kubelet.ts';
-import { detectEnvironment } from './surroundings.ts';
+import { detectEnvironment } from './kubelet-environment.ts';
 
 export type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 

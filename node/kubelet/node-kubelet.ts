@@ -32,7 +32,7 @@ import { runtimeHealth, type RuntimeHealth } from './runtime/runtime-health.ts';
 import { hostHasAppArmor } from '../../base/system/apparmor.ts';
 import { securityFailure } from './containers/security-admission.ts';
 import { shutdownNotReady } from './shutdown/node-shutdown.ts';
-import type { KubeletEnvironment } from './surroundings.ts';
+import type { KubeletEnvironment } from './kubelet-environment.ts';
 import { UserNamespaces } from './containers/user-namespaces.ts';
 
 /** How often to refresh ConfigMap, Secret and token volumes, as in Kubernetes' kubelet. */

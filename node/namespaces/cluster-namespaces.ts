@@ -11,7 +11,7 @@ import { mountsIn, mountsToProtect, withTopFolders } from './machine-mounts.ts';
 import { prepareMissingFolders } from './missing-folders.ts';
 import { nodeInitScript, nodeScript, ownFolders } from './node-script.ts';
 import { outerScript } from './outer-script.ts';
-import { childOf } from './process-numbers.ts';
+import { childOf } from './process-ids.ts';
 
 export interface ClusterNamespacesOptions {
   /** the folder for the files of the namespaces' init processes */

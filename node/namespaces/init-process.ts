@@ -18,7 +18,7 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { childOf } from './process-numbers.ts';
+import { childOf } from './process-ids.ts';
 
 export interface Launched {
   /** the PID of a parent process, whose exit shows that the init process has exited or failed to start */

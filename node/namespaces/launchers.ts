@@ -18,7 +18,7 @@ import { ociRuntimePaths } from '../../base/system/programs.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { nodesContainer } from './cgroup-scripts.ts';
 import { containerOfMachine, type MachineEntry } from './container-of-machine.ts';
-import { childOf } from './process-numbers.ts';
+import { childOf } from './process-ids.ts';
 import { mapIds, ownIds } from './subordinate-ids.ts';
 import type { Launched } from './init-process.ts';
 

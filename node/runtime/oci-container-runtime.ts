@@ -11,13 +11,13 @@ import { findOciRuntime } from './oci/find-oci-runtime.ts';
 import { type OciRuntime, OciCommands } from './oci/oci-runtime.ts';
 import { unmountRoot } from './oci/root-file-system.ts';
 import type { Images } from './images.ts';
-import { makeTraversable } from './passable-folder.ts';
+import { makeTraversable } from './make-traversable.ts';
 import { machineLimits } from './machine-limits.ts';
 import { HostPorts } from './pod/host-ports.ts';
 import { PodNetwork } from './pod/pod-network.ts';
 import { podRanges } from './pod/pod-users.ts';
 import { Sandboxes, type SandboxRecord } from './pod/sandboxes.ts';
-import { MissingFeatures } from './shortcomings.ts';
+import { MissingFeatures } from './missing-features.ts';
 import type { StreamingAddress } from './streaming/streaming-server.ts';
 
 export interface OciContainerRuntimeOptions {

@@ -173,7 +173,7 @@ export const storeBugs: readonly Bug[] = [
     what: 'the Lock service grants a lock although older requests are waiting',
     edits: [
       {
-        file: 'store/etcd/services/waiting-line.ts',
+        file: 'store/etcd/services/lock-queue.ts',
         find: 'if (before === undefined) return header;',
         replace: 'return header;',
       },

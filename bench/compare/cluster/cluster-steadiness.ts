@@ -14,7 +14,7 @@ import { startCluster } from '../../../testing/local-cluster.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';
 import { largeDefinition } from './large-definition.ts';
-import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-lateness.ts';
+import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-delay.ts';
 import { PodsToSchedule, podKinds } from '../controllers/pods-to-schedule.ts';
 
 const { values: flags } = scriptFlags(import.meta.url, {

@@ -15,7 +15,7 @@ import { configMaps, deployments } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { placeCluster, type LocalCluster } from '../../../testing/local-cluster.ts';
 import { fillWithConfigMaps } from './fill.ts';
-import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-lateness.ts';
+import { latenessMetrics, latenessOf, worstMs, type Buckets } from './loop-delay.ts';
 import { componentPids, cpuSeconds, shareBytes } from '../../load/process-usage.ts';
 
 const { values: flags } = scriptFlags(import.meta.url, {

@@ -12,7 +12,7 @@
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
 import { keyOf } from '../../../client/types.ts';
-import { aliasText } from '../services/silence.ts';
+import { aliasText } from '../services/unavailable-reason.ts';
 import { httpsPortOf, portNamed, webPortOf } from '../services/web-port.ts';
 import { hasTls, ingressBackend, namesHost, oldestFirst } from './ingress-backend.ts';
 

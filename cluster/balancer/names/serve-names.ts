@@ -10,7 +10,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
-import { unavailableReasonOf } from '../services/silence.ts';
+import { unavailableReasonOf } from '../services/unavailable-reason.ts';
 import { isHttps } from '../services/web-port.ts';
 import type { ClusterNode } from '../sockets/cluster-routes.ts';
 import type { DialService } from '../sockets/dial-service.ts';

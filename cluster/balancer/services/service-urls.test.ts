@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { serviceUrls } from './service-urls.ts';
-import { unavailableReasonOf } from './silence.ts';
+import { unavailableReasonOf } from './unavailable-reason.ts';
 
 const service = (type: string, ports: ServicePort[], ingress: object[] = []): Service => ({
   metadata: { name: 'web', namespace: 'shop' },

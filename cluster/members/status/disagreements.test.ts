@@ -1,8 +1,8 @@
 import t from 'tap';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
-import type { RemoteResult } from '../../link/asked.ts';
-import { tableOf } from '../testing/made-up-machines.ts';
+import type { RemoteResult } from '../../link/remote-result.ts';
+import { tableOf } from '../testing/fake-machines.ts';
 import { disagreements, keyChangeObstacle } from './disagreements.ts';
 import type { MachineFacts, MachineReport, Reports } from './machine-report.ts';
 import { type KeyHashes, keyHashesIn, sharedSettingsOf } from './shared-settings.ts';

@@ -1,7 +1,7 @@
 /** Compares the clocks, versions, settings and encryption keys of machines. Does no I/O. */
 import { grouped } from '../../../base/grouped.ts';
 import type { Machine } from '../../state/config/machine-table.ts';
-import { answerOf } from '../../link/asked.ts';
+import { answerOf } from '../../link/remote-result.ts';
 import type { Reports } from './machine-report.ts';
 import { type KeyHashes, unencrypted } from './shared-settings.ts';
 

@@ -8,7 +8,7 @@ import { haltOf, linkName, otherMachines, type Machine, type MachineTable } from
 import type { Layout } from '../../state/layout/layout.ts';
 import { readAddressFile } from '../../link/addresses.ts';
 import { askLink } from '../../link/ask-link.ts';
-import type { RemoteResult } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/remote-result.ts';
 import { ensureIdentity } from '../../link/identity.ts';
 import { addressFileOf } from '../../link/link.ts';
 import { RefusalError, readAnswer, sendMessage } from '../../link/messages.ts';

@@ -3,7 +3,7 @@ import t from 'tap';
 import { provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
 import { ApiError, type KubeClient } from '../../../client/types.ts';
-import { layoutOn } from '../../members/testing/made-up-machines.ts';
+import { layoutOn } from '../../members/testing/fake-machines.ts';
 import { copyRestoredVolumes } from './restored-volumes.ts';
 
 void t.test('a restored cluster does not copy the volumes of machines that have joined it', async (t) => {

@@ -27,7 +27,7 @@ import { type Origin, noteOrigin } from '../../state/project/origin.ts';
 import { readinessChecks } from '../start/readiness.ts';
 import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
-import { foundersOfLeftData } from '../left-data.ts';
+import { foundersOfLeftData } from '../leftover-data.ts';
 import { type StepKind, list } from './step-kind.ts';
 
 /**

@@ -2,7 +2,7 @@
 import type { Survivor } from '../../../store/etcd/member/member.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
-import type { RemoteResult } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/remote-result.ts';
 import type { MemberView } from '../../members/healing-obstacle.ts';
 import type { ReplicaStatus } from '../../members/status/cluster-status.ts';
 import type { MachineFacts, MachineReport, Reports } from '../../members/status/machine-report.ts';

@@ -4,7 +4,7 @@ import { silentLog } from '../../../base/log.ts';
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import { podCgroupsOf } from '../kubelet-services.ts';
-import type { KubeletEnvironment } from '../surroundings.ts';
+import type { KubeletEnvironment } from '../kubelet-environment.ts';
 import { limitFiles, podCgroupLimits } from './cgroup-limits.ts';
 import { podCgroupPath, systemdSliceOf } from './cgroup-names.ts';
 import { PodCgroups } from './pod-cgroups.ts';

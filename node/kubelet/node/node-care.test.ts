@@ -1,6 +1,6 @@
 import t from 'tap';
 import { containerdMissing, startContainerd } from '../testing/containerd.ts';
-import { testNodeHousekeeping } from '../testing/node-care.ts';
+import { testNodeHousekeeping } from '../testing/housekeeping-suite.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 

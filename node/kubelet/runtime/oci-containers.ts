@@ -5,7 +5,7 @@ import { socketPathFor } from '../../../base/net/socket-path.ts';
 import { ImageStore, type ImageStoreOptions } from '../../images/image-store.ts';
 import { imagesFolder } from '../../images/images-folder.ts';
 import { findOciRuntime } from '../../runtime/oci/find-oci-runtime.ts';
-import { makeTraversable } from '../../runtime/passable-folder.ts';
+import { makeTraversable } from '../../runtime/make-traversable.ts';
 import { startOciRuntime } from '../../runtime/server.ts';
 
 interface OciContainersOptions {

@@ -1,7 +1,7 @@
 import { textOrEmpty } from '../../../base/system/text-or-empty.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { hasClients, keepClients } from './kept-clients.ts';
+import { hasClients, keepClients } from './affinity-sets.ts';
 import type { RunNft } from './nft.ts';
 import type { Family } from '../endpoint-places.ts';
 import { RuleBook, transactions, type Step } from './rule-book.ts';

@@ -20,7 +20,7 @@ import type { Images } from '../images.ts';
 import { newId, recordOf } from '../../cri/record-ids.ts';
 import type { SandboxRecord, Sandboxes } from '../pod/sandboxes.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
-import type { MissingFeatures } from '../shortcomings.ts';
+import type { MissingFeatures } from '../missing-features.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
 import { killRemainingProcesses } from './container-processes.ts';
@@ -30,7 +30,7 @@ import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
 import { hasStarted, isAbandoned, lostEnding, startErrorIn, SupervisedProcess } from './supervised-process.ts';
 import type { Ending, SupervisedOptions } from './supervised-process.ts';
-import { makeTraversable } from '../passable-folder.ts';
+import { makeTraversable } from '../make-traversable.ts';
 import { heldLimits, limitBundle, writeBundle, type BundleFacts } from './write-bundle.ts';
 
 export interface ContainerRecord extends ContainerFacts {

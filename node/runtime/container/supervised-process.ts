@@ -8,7 +8,7 @@ import { undefinedIfMissing } from '../../../base/files/is-missing.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { outlastShortage, undefinedUnlessShortage } from '../../../base/system/shortage.ts';
 import { runProgram } from '../run-program.ts';
-import { waitForFile } from './appearing-file.ts';
+import { waitForFile } from './wait-for-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
 import { loggedError } from '../oci/oci-runtime.ts';
 import { killIfThere } from './container-processes.ts';

@@ -10,7 +10,7 @@ import type { PodFiles } from '../bundle/container-mounts.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { newId, recordOf } from '../../cri/record-ids.ts';
-import { makeTraversable } from '../passable-folder.ts';
+import { makeTraversable } from '../make-traversable.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
 import type { HostPorts } from './host-ports.ts';
 import { podFilesIn, removeSharedMemory, writePodFiles } from './pod-files.ts';

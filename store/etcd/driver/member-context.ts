@@ -5,7 +5,7 @@ import type { OnePerTurn } from '../../../base/time/slices.ts';
 import type { ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import type { Authorizer } from '../auth/authorizer.ts';
-import type { JoinTracker } from './arrival.ts';
+import type { JoinTracker } from './join-tracker.ts';
 import type { Lessor } from '../leases/lessor.ts';
 import type { MemberCounts } from './member-counts.ts';
 import type { Membership } from './membership.ts';
@@ -39,7 +39,7 @@ export interface MemberContext {
   readonly lessor: Lessor;
   readonly hub: WatchHub;
   readonly membership: Membership;
-  readonly arrival: JoinTracker;
+  readonly joinTracker: JoinTracker;
   readonly auth: Authorizer;
   /** aborts when the member begins to stop, so that its clients can switch to other members */
   readonly leaving: AbortSignal;

@@ -33,12 +33,12 @@ import { PeerAddresses } from '../peers/peer-addresses.ts';
 import { peerLinkTo, type PeerLink } from '../peers/peer-link.ts';
 import { askPeerThrough, peerMethods } from '../peers/peer-service.ts';
 import { Proposer } from '../driver/proposer.ts';
-import { JoinTracker } from '../driver/arrival.ts';
+import { JoinTracker } from '../driver/join-tracker.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { StateMachineListener } from '../state-machine/state-machine-listener.ts';
 import { StoreStateMachine } from '../state-machine/store-state-machine.ts';
-import { failOnClusterIdMismatch } from '../peers/strangers.ts';
+import { failOnClusterIdMismatch } from '../peers/cluster-id-mismatch.ts';
 import { WatchHub } from '../watches/watch-hub.ts';
 
 /** etcd's request timeout is this plus two election timeouts */
@@ -75,7 +75,7 @@ class Member implements EtcdMember {
   readonly #stops: (() => void)[] = [];
   readonly #ending = new AbortController();
   readonly #membership: Membership;
-  readonly #arrival: JoinTracker;
+  readonly #joinTracker: JoinTracker;
   readonly #leaving = new AbortController();
   #stateMachine!: StoreStateMachine;
   #hub!: WatchHub;
@@ -108,14 +108,14 @@ class Member implements EtcdMember {
       clock: this.#clock,
     });
     this.#membership = this.#makeMembership(identity);
-    this.#arrival = new JoinTracker({
+    this.#joinTracker = new JoinTracker({
       id: this.id,
       state: () => this.#stateMachine.state,
       clock: this.#clock,
       timeoutMs: this.#requestTimeoutMs,
       signal: this.#ending.signal,
     });
-    this.ready = this.#arrival.ready;
+    this.ready = this.#joinTracker.ready;
   }
 
   async start(bootstrap: MemberIdentity): Promise<void> {
@@ -132,7 +132,7 @@ class Member implements EtcdMember {
       stepKeys: this.#options.stepKeys,
     });
     checkOwner(this.#options, bootstrap, this.#stateMachine.state.members);
-    this.#arrival.check();
+    this.#joinTracker.check();
     await this.#checkAtStart();
     this.#hub = new WatchHub(() => this.#stateMachine.state.mvcc, this.#clock, this.#options.stepKeys);
     this.#lessor = this.#makeLessor();
@@ -233,7 +233,7 @@ class Member implements EtcdMember {
       leaseEnded: (id) => this.#lessor.ended(id),
       membersChanged: (change) => {
         this.#membership.changed(change);
-        this.#arrival.check();
+        this.#joinTracker.check();
       },
       auth: (event) => this.#auth.applied(event),
       restored: () => {
@@ -241,7 +241,7 @@ class Member implements EtcdMember {
         this.#lessor.extendAll();
         this.#hub.catchUp();
         this.#auth.restored();
-        this.#arrival.check();
+        this.#joinTracker.check();
       },
       durable: (index) => this.#node?.stateDurable(index),
       failed: (error) => {
@@ -333,7 +333,7 @@ class Member implements EtcdMember {
       lessor: this.#lessor,
       hub: this.#hub,
       membership: this.#membership,
-      arrival: this.#arrival,
+      joinTracker: this.#joinTracker,
       auth: this.#auth,
       leaving: this.#leaving.signal,
       counts: new MemberCounts(this.#clock, this.#options.log, this.#options.slowRequestMs),
@@ -365,7 +365,7 @@ class Member implements EtcdMember {
     const { id, clusterId, clientUrls } = this;
     const { name, initialAdvertisePeerUrls: peerUrls } = this.#options;
     log.info({ id, clusterId, clientUrls }, 'listening for clients');
-    this.#arrival.start({ id, name, peerUrls: [...peerUrls], clientUrls: [...clientUrls] }, this.#proposer, barrier);
+    this.#joinTracker.start({ id, name, peerUrls, clientUrls }, this.#proposer, barrier);
     void this.ready.then(() => log.info({ name, id, clusterId, clientUrls }, 'ready to serve client requests'));
   }
 }

@@ -31,14 +31,14 @@ const services = [
  * Delays a call until a newly joined member has received the cluster's data. The call waits before it is authorized,
  * because authorization needs the users and roles in this data.
  */
-function afterArrival({ arrival, node }: MemberContext, method: Method): Method {
+function afterJoin({ joinTracker, node }: MemberContext, method: Method): Method {
   const handle = method.handle as (first: unknown, call?: CallContext) => unknown;
   const held = (first: unknown, call?: CallContext): unknown => {
-    if (arrival.isDone) return handle(first, call);
+    if (joinTracker.isDone) return handle(first, call);
     if (needsLeader(call ?? (first as CallContext)) && node.standing.leader === '') {
       return Promise.reject(etcdError('no-leader'));
     }
-    return arrival.wait().then(() => handle(first, call));
+    return joinTracker.wait().then(() => handle(first, call));
   };
   return { ...method, handle: held } as Method;
 }
@@ -48,7 +48,7 @@ export function clientMethods(context: MemberContext): Method[] {
   const basic = guarded(context, services);
   const calls = new LocalCalls(basic);
   const composed = guarded(context, [() => lockMethods(context, calls), () => electionMethods(context, calls)]);
-  const withData = [...basic, ...composed].map((method) => afterArrival(context, method));
+  const withData = [...basic, ...composed].map((method) => afterJoin(context, method));
   const all = [...withData, ...guarded(context, [healthMethods, describeMethods])];
   return context.counts.counting([...all, ...guarded(context, [() => reflectionMethods(all)])]);
 }

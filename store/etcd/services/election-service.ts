@@ -14,7 +14,7 @@ import { keyRange, sameBytes } from '../../mvcc/key-name.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { streaming, unary } from './service.ts';
-import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './waiting-line.ts';
+import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './lock-queue.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 
 /** In etcd, these errors come from its client library, so they have the gRPC code Unknown. */

@@ -4,7 +4,7 @@ import type { Loose } from '../../../wire/proto/load.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { unary } from './service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { enter, waitForTurn, whileHeld } from './waiting-line.ts';
+import { enter, waitForTurn, whileHeld } from './lock-queue.ts';
 
 const noValue = new Uint8Array(0);
 /** etcd's error text */

@@ -79,8 +79,8 @@ export interface LeaseRevoke {
 export interface Publish {
   id: string;
   name: string;
-  peerUrls: string[];
-  clientUrls: string[];
+  peerUrls: readonly string[];
+  clientUrls: readonly string[];
 }
 export interface Command {
   put: PutRequest | undefined;

@@ -11,7 +11,7 @@ import { Faults, type Fault } from './fault.ts';
 import { HistoryExplainer } from './explain-history.ts';
 import { compareLastValues } from './last-values.ts';
 import { writesOf } from './log-writes.ts';
-import { findConsistentInterpretation } from './sound-reading.ts';
+import { findConsistentInterpretation } from './consistent-interpretation.ts';
 
 export interface Comparison {
   readonly text: string;

@@ -4,7 +4,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startEtcdMember } from '../member/member.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
-import { JoinTracker } from './arrival.ts';
+import { JoinTracker } from './join-tracker.ts';
 
 void t.test(
   'a new member without data neither answers calls nor becomes ready until a quorum is running',
@@ -29,16 +29,16 @@ void t.test(
 );
 
 void t.test('a member publishes its URLs again if it finds those of an earlier run when it catches up', async (t) => {
-  const publish = { id: 'a', name: 'one', clientUrls: ['http://right'] };
+  const publish = { id: 'a', name: 'one', peerUrls: [], clientUrls: ['http://right'] };
   const members = new Map([['a', publish]]);
   const state = () => ({ members, removed: new Set() }) as never;
   const { signal } = new AbortController();
-  const arrival = new JoinTracker({ id: 'a', state, clock: systemClock, timeoutMs: 1000, signal });
+  const joinTracker = new JoinTracker({ id: 'a', state, clock: systemClock, timeoutMs: 1000, signal });
   const submitted: unknown[] = [];
   const proposer = { submit: (command: unknown) => submitted.push(command) };
   const barrier = { wait: () => members.set('a', { ...publish, clientUrls: ['http://mistyped'] }) };
-  arrival.check();
-  arrival.start(publish, proposer as never, barrier as never);
+  joinTracker.check();
+  joinTracker.start(publish, proposer as never, barrier as never);
   await eventually('the member publishes', () => submitted.length > 0);
   t.strictSame(submitted, [{ publish }]);
 });

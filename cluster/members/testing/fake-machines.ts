@@ -2,7 +2,7 @@
 import type { MachineTable } from '../../state/config/machine-table.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { type Layout, layoutOf } from '../../state/layout/layout.ts';
-import type { RemoteResult } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/remote-result.ts';
 import type { ReplicaStatus } from '../status/cluster-status.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { deleteLeftoverFolders } from './left-files.ts';
+import { deleteLeftoverFolders } from './leftover-folders.ts';
 
 const folderWith = (name: string, ...folders: readonly string[]): string => {
   const place = join(t.testdir(), name);

@@ -7,7 +7,7 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { storeFlagsOf } from '../state/layout/store-flags.ts';
 import { fenceRefusal, saveFence } from '../members/recovery-fence.ts';
-import { foundersOfLeftData } from './left-data.ts';
+import { foundersOfLeftData } from './leftover-data.ts';
 import { performSteps, withRun } from './run.ts';
 import { foundersOfData } from './founders-of-data.ts';
 

@@ -1,6 +1,6 @@
 /** From the machines' reports, works out for `kuorum status` which failures the cluster can survive. Pure. */
 import { isRecoveredFrom, isVoting, type Machine, type MachineTable } from '../../state/config/machine-table.ts';
-import { answerOf } from '../../link/asked.ts';
+import { answerOf } from '../../link/remote-result.ts';
 import type { Reports } from './machine-report.ts';
 
 /** Returns the newest of the local table (`own`) and the reported ones. `own` may be stale if this machine is down. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { numbersIn } from './process-numbers.ts';
+import { numbersIn } from './process-ids.ts';
 
 void t.test('numbersIn reads the PID of a process both in our PID namespace and in its own', (t) => {
   t.strictSame(numbersIn('Name:\tsh\nPid:\t812\nPPid:\t17\nNSpid:\t812\t30\t1\n'), { pid: 812, parent: 17, own: 1 });

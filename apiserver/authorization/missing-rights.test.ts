@@ -1,5 +1,5 @@
 import t from 'tap';
-import { missingRights } from './rule-cover.ts';
+import { missingRights } from './missing-rights.ts';
 
 const many = (name: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${name}${i}`);
 const all = { verbs: ['*'], apiGroups: ['*'] };

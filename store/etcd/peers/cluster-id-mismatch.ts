@@ -41,13 +41,13 @@ export function failOnClusterIdMismatch(
   { dataDir, callPeer, fail }: { dataDir: string; callPeer: CallPeer | undefined; fail: (error: Error) => void },
 ): () => void {
   if (callPeer === undefined) return () => {};
-  const { clock, node, clusterId, log, arrival, restoredFor } = context;
+  const { clock, node, clusterId, log, joinTracker, restoredFor } = context;
   const ask = async (): Promise<void> => {
     if (node.status().leader !== '') return stop();
     const [other] = await foreignClusterIds(context, callPeer);
     if (other === undefined) return;
     stop();
-    if (!arrival.isDone && restoredFor === undefined) {
+    if (!joinTracker.isDone && restoredFor === undefined) {
       return log.warn(
         { other },
         'the peers belong to another cluster; waiting for members of this one. To join theirs, run ' +

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { availableUser } from './user-here.ts';
+import { availableUser } from './available-user.ts';
 
 void t.test('availableUser refuses an unmapped ID, but falls back to root if only root is mapped', (t) => {
   const all = [{ first: 0, count: 65_537 }];

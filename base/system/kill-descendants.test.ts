@@ -7,7 +7,7 @@ import { processStateOf } from './process-table.ts';
 /** Returns a script that starts a paused, detached child and an orphan, prints their pids, and runs the code `end`. */
 const programOf = (end: string): string => `
 const { execSync, spawn } = require('node:child_process');
-const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).killDescendantsOnExit(2);
+const guard = require(${JSON.stringify(new URL('kill-descendants.ts', import.meta.url).pathname)}).killDescendantsOnExit(2);
 const paused = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
 paused.unref();
 paused.kill('SIGSTOP');
@@ -34,7 +34,7 @@ void t.test(
 
 void t.test('killDescendantsOnExit() warns and continues if its guard cannot start', (t) => {
   const program = `
-const { killDescendantsOnExit } = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)});
+const { killDescendantsOnExit } = require(${JSON.stringify(new URL('kill-descendants.ts', import.meta.url).pathname)});
 try { for (;;) require('node:fs').openSync('/dev/null'); } catch {}
 killDescendantsOnExit(2).release();`;
   const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '--import', 'tsx', '-e', program];
