@@ -65,3 +65,19 @@ void t.test('deleting a pod that is not being evicted does not make the controll
   informers.delete(pods, pod);
   t.equal(lists.calls.length, 0);
 });
+
+void t.test('the toleration of a future taint begins at its timeAdded, and a clock jump changes no wait', async (t) => {
+  const hourMs = 3_600_000;
+  let nowMs = Date.parse(rule.spec.taint!.timeAdded!) - 24 * hourMs;
+  const clock = { nowMs: () => nowMs, monotonicMs: () => 0 };
+  const informers = new FakeInformers();
+  const context = { client: { resource() {} }, clock, informers, recorder() {} };
+  const evictor = new DeviceTaintEvictor(context as unknown as ControllerContext, () => {});
+  informers.set(deviceTaintRules, rule);
+  informers.set(resourceClaims, claim);
+  informers.set(pods, pod);
+  for (const jumpHours of [0, -3, 50]) {
+    nowMs += jumpHours * hourMs;
+    t.strictSame(await evictor.syncPod('n/p'), { requeueAfterMs: 25 * hourMs });
+  }
+});

@@ -54,7 +54,9 @@ function dueMsOf(
   tolerations: readonly DeviceToleration[] = [],
   correct = asStored,
 ): number | undefined {
-  const addedMs = correct(taint.key, Date.parse(taint.timeAdded ?? '') || 0);
+  // `correct` turns a future time into now, but a user may schedule a taint. Correcting 0 gives only the clock's jumps
+  const jumpsMs = correct(`${taint.key}@${taint.timeAdded}`, 0);
+  const addedMs = (Date.parse(taint.timeAdded ?? '') || 0) + jumpsMs;
   const matching = tolerations.filter((toleration) => tolerates(toleration, taint));
   if (matching.length === 0) return addedMs;
   const seconds = Math.min(...matching.map(({ tolerationSeconds }) => tolerationSeconds ?? Infinity));
