@@ -77,6 +77,16 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
   throw new Error('new keys appear after each deletion');
 }
 
+/** Tries one endpoint after the other, because a member may have failed during the run. */
+async function cleanUp(target: StoreTarget): Promise<void> {
+  try {
+    await deleteKeys(target);
+  } catch (error) {
+    if (target.urls.length === 1) throw error;
+    await cleanUp({ ...target, urls: target.urls.slice(1) });
+  }
+}
+
 /**
  * Checks our permissions and the free space at each member, without changing any key.
  * Returns a function that runs the workloads under a new key prefix, and then deletes their keys.
@@ -137,7 +147,7 @@ export async function prepareForeignStore(
           `To stay within the store's quota, a phase ended after ${numberText(writes)} writes, before --duration had passed.`,
         );
     } finally {
-      await deleteKeys(target).then(
+      await cleanUp(target).then(
         () => progress(`deleted the keys below ${target.prefix}`),
         (error: unknown) => run.leave(`the keys below ${target.prefix}`, error),
       );

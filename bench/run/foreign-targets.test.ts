@@ -139,3 +139,23 @@ void t.test('a store whose quota is turned off with a negative size is accepted'
   const { run, config } = await startApi(t, () => undefined);
   await t.resolves(prepareForeignStore(run, { urls: config.servers, access: {} }, []));
 });
+
+void t.test('the keys are deleted through another endpoint if the first has failed', async (t) => {
+  const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2'];
+  for (const [down, leftovers] of [
+    [urls.slice(0, 1), 0],
+    [urls, 1],
+  ] as const) {
+    let failed: readonly string[] = [];
+    const restore = t.capture(StoreClient.prototype, 'call', async function (this: StoreClient) {
+      if (failed.includes(this.url)) throw new Error('connection refused');
+      return { deleted: 0, errors: [], dbSize: 1, dbSizeQuota: -1 };
+    }).restore;
+    const run = new BenchRun({ durationMs: 100, rounds: 1, signal: new AbortController().signal, progress() {} }, 1);
+    const measure = await prepareForeignStore(run, { urls, access: {} }, []);
+    failed = down;
+    await measure();
+    restore();
+    t.equal(run.leftovers.length, leftovers);
+  }
+});
