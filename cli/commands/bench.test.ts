@@ -27,3 +27,9 @@ void t.test('--endpoints starts no cluster, and the reported command omits the p
   t.notMatch(command, /secret/);
   t.end();
 });
+
+void t.test('--insecure-skip-tls-verify turns TLS on for endpoints without a scheme', (t) => {
+  const { store } = optionsOf({ endpoints: 'a:1,http://b:2', insecureSkipTlsVerify: true });
+  t.strictSame(store?.urls, ['https://a:1', 'http://b:2']);
+  t.end();
+});

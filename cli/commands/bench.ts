@@ -76,7 +76,8 @@ function etcdProgram(name: string): string {
 function storeOf(flags: BenchFlags): BenchOptions['store'] {
   if (flags.endpoints === undefined) return undefined;
   const { endpoints, tls, user } = storeAddress(flags, '');
-  const urls = endpoints.map((endpoint) => urlOf(endpoint.trim(), tls));
+  // as in etcdctl, --insecure-skip-tls-verify turns TLS on, just as a CA does
+  const urls = endpoints.map((endpoint) => urlOf(endpoint, flags.insecureSkipTlsVerify ? { ca: '' } : tls));
   const invalid = urls.find((url) => !URL.canParse(url));
   if (invalid !== undefined) throw new UserError(`--endpoints: "${invalid}" is not a URL`);
   return { urls, access: { tls, user, trustsAnybody: flags.insecureSkipTlsVerify } };
