@@ -91,9 +91,15 @@ class Migrator {
 
   async #rewriteAll(ref: ResourceRef, signal: AbortSignal): Promise<void> {
     const objects = this.#context.client.resource<KubeObject>(ref, { metadataOnly: true });
+    const list = (from?: string) => objects.list({ limit: pageItems, continue: from, signal });
     let token: string | undefined;
     do {
-      const page = await objects.list({ limit: pageItems, continue: token, signal });
+      const page = await list(token).catch((error: unknown) => {
+        // a 410 offers a token for the remaining objects at the latest revision; newer writes need no migration
+        const offered = isExpired(error) && error.status?.metadata?.continue;
+        if (!offered) throw error;
+        return list(offered);
+      });
       for (const { metadata } of page.items) {
         if (signal.aborted) return;
         const { name = '', namespace, uid, resourceVersion } = metadata ?? {};
