@@ -47,3 +47,8 @@ void t.test('after its continue token expires, a migration continues with the to
   });
   t.strictSame([outcome?.type, patched], ['Succeeded', ['a', 'b']]);
 });
+
+void t.test('a migration of a resource that cannot be listed fails', async (t) => {
+  const { outcome } = await migrate(t, ['create'], () => Promise.reject(apiErrorFrom(405, '', 'GET')));
+  t.hasStrict(outcome, { type: 'Failed', message: 'the resource must support these verbs: update, patch, list' });
+});

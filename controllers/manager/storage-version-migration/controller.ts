@@ -11,6 +11,7 @@ import { watch } from '../watch.ts';
 import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } from './plan.ts';
 
 const pageItems = 500;
+const requiredVerbs = ['update', 'patch', 'list'];
 /** How long after its creation a migration waits for the API server to serve the resource, before it fails. */
 const unservedMsMax = 60_000;
 
@@ -60,7 +61,8 @@ class Migrator {
       await this.#finish(next, 'Failed', 'the server does not serve this resource');
       return;
     }
-    await this.#migrate(next, ref, key, signal);
+    if (requiredVerbs.every((verb) => ref.verbs.includes(verb))) await this.#migrate(next, ref, key, signal);
+    else await this.#finish(next, 'Failed', `the resource must support these verbs: ${requiredVerbs.join(', ')}`);
   }
 
   async #migrate(
