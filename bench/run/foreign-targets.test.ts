@@ -159,3 +159,9 @@ void t.test('the keys are deleted through another endpoint if the first has fail
     t.equal(run.leftovers.length, leftovers);
   }
 });
+
+void t.test('a phase of pod starts has only full waves', (t) => {
+  const { callsMax, inFlight } = apiWorkloads.find(({ name }) => name === 'pod starts')!;
+  t.equal(callsMax! % inFlight, 0);
+  t.end();
+});

@@ -11,8 +11,11 @@ export type ApiWorkload = Workload<ApiTarget>;
 const connections = 6;
 const listed = 500;
 const phaseCreatesMax = 5000;
-/** The maximum number of pods in one measurement phase, small enough that the pods of all phases fit on one node. */
-const phasePodsMax = 12;
+/**
+ * The maximum number of pods in one measurement phase, small enough that the pods of all phases fit on one node.
+ * They all start together, because a smaller second wave would lower the measured rate.
+ */
+const phasePodsMax = 10;
 const podTimeoutMs = 45_000;
 
 export const configMapsPath = ({ namespace }: ApiTarget): string => `/api/v1/namespaces/${namespace}/configmaps`;
@@ -133,5 +136,5 @@ export const apiWorkloads: readonly ApiWorkload[] = [
   { name: 'gets', inFlight: 64, rate: 1000, open: reads('got', 1, '/got-0') },
   // lists are sorted by name, so the prefix `all` makes `limit` select this workload's objects
   { name: 'lists of 500 objects', inFlight: 16, rate: 50, open: reads('all', listed, `?limit=${listed}`) },
-  { name: 'pod starts', callsMax: phasePodsMax, inFlight: 10, rate: 10, open: podStarts },
+  { name: 'pod starts', callsMax: phasePodsMax, inFlight: phasePodsMax, rate: 10, open: podStarts },
 ];
