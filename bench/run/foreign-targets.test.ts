@@ -165,3 +165,18 @@ void t.test('a phase of pod starts has only full waves', (t) => {
   t.equal(callsMax! % inFlight, 0);
   t.end();
 });
+
+void t.test(
+  'a client connects if Status needs root or authentication is off, but not with a wrong password',
+  async (t) => {
+    const user = { name: 'ann', password: 'secret' };
+    let message = '';
+    t.capture(StoreClient.prototype, 'call', () => Promise.reject(new Error(message)));
+    message = 'etcdserver: permission denied';
+    await t.resolves(new StoreClient('').connect());
+    message = 'etcdserver: authentication is not enabled';
+    await t.resolves(new StoreClient('', { user }).connect());
+    message = 'etcdserver: authentication failed, invalid user ID or password';
+    await t.rejects(new StoreClient('', { user }).connect(), { message });
+  },
+);

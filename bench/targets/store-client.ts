@@ -1,6 +1,8 @@
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { methodOf } from '../../store/etcd/client/call-etcd.ts';
+import { etcdError } from '../../store/etcd/state-machine/errors.ts';
 import { callBlock } from '../../wire/grpc/frames/call-head.ts';
 import { ClientConnection } from '../../wire/grpc/frames/client-connection.ts';
 import { openSocket } from '../../wire/grpc/frames/client-socket.ts';
@@ -58,11 +60,17 @@ export class StoreClient {
 
   /** Connects. If a user is configured, also logs in, and sends the token with all later calls. */
   async connect(): Promise<this> {
-    if (this.#user === undefined) await this.call('Maintenance/Status', {});
-    else {
-      const { token } = await this.call<{ token: string }>('Auth/Authenticate', this.#user);
-      this.#metadata = { token };
-      this.#blocks.clear();
+    try {
+      if (this.#user === undefined) await this.call('Maintenance/Status', {});
+      else {
+        const { token } = await this.call<{ token: string }>('Auth/Authenticate', this.#user);
+        this.#metadata = { token };
+        this.#blocks.clear();
+      }
+    } catch (error) {
+      // some etcd versions allow Status only for root; and like etcdctl, we need no token if authentication is disabled
+      const harmless = etcdError(this.#user === undefined ? 'permission-denied' : 'auth-not-enabled');
+      if (messageOf(error) !== harmless.message) throw error;
     }
     return this;
   }
