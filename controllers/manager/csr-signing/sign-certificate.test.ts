@@ -40,3 +40,37 @@ void t.test('alternative names are critical only in a certificate without a subj
     t.equal(new x509.X509Certificate(pem).getExtension('2.5.29.17')?.critical, name === '');
   }
 });
+
+void t.test('a certificate gets only alternative names of the types DNS, IP, email and URI', async (t) => {
+  const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+  const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+  const ca = await TestCa.make();
+  const unchecked: x509.JsonGeneralNames = [
+    { type: 'upn', value: 'admin@a.example' },
+    { type: 'dn', value: 'CN=admin' },
+    { type: 'id', value: '1.2.3' },
+  ];
+  const checked: x509.JsonGeneralNames = [
+    { type: 'dns', value: 'a.example' },
+    { type: 'ip', value: '10.0.0.1' },
+    { type: 'ip', value: 'fd00::1' },
+    { type: 'email', value: 'u@a.example' },
+    { type: 'url', value: 'spiffe://a/u' },
+  ];
+  const namesFor = async (names: x509.JsonGeneralNames): Promise<string | undefined> => {
+    const extensions = [new x509.SubjectAlternativeNameExtension(names)];
+    const request = await x509.Pkcs10CertificateRequestGenerator.create({
+      name: 'CN=u',
+      keys,
+      signingAlgorithm,
+      extensions,
+    });
+    const order = { request, usages: ['client auth'], seconds: 600, nowMs: Date.now() };
+    return new X509Certificate(await signCertificate(await ca.own(), order)).subjectAltName;
+  };
+  t.equal(await namesFor(unchecked), undefined);
+  t.equal(
+    await namesFor([...unchecked, ...checked]),
+    'DNS:a.example, IP Address:10.0.0.1, IP Address:FD00:0:0:0:0:0:0:1, email:u@a.example, URI:spiffe://a/u',
+  );
+});

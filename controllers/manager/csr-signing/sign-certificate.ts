@@ -25,7 +25,8 @@ const backdateMs = 5 * 60_000;
  * so that certificate expires five minutes sooner.
  */
 const shortMs = 8 * 3_600_000;
-const san = '2.5.29.17';
+/** Approvers and signers check only these types of alternative names, so a certificate gets no others. */
+const nameTypes = ['dns', 'ip', 'email', 'url'];
 
 const flags = x509.KeyUsageFlags;
 const keyUsages: Readonly<Record<string, number>> = {
@@ -110,7 +111,9 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
   const { key, algorithm } = await importKey(authority.key);
   // copy the CA's key identifier instead of computing it: CAs compute it in different ways, and OpenSSL needs a match
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
-  const names = request.getExtension(san);
+  const asked = request.getExtension('2.5.29.17');
+  const all = asked instanceof x509.SubjectAlternativeNameExtension ? asked.names.items : [];
+  const names = all.filter(({ type }) => nameTypes.includes(type));
   // RFC 5280, 4.2.1.6: the alternative names of a certificate without a subject must be critical
   const isCritical = request.subject === '';
   const certificate = await x509.X509CertificateGenerator.create({
@@ -125,9 +128,7 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
       ...usageExtensions(usages),
       new x509.BasicConstraintsExtension(false, undefined, true),
       ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
-      ...(names instanceof x509.SubjectAlternativeNameExtension
-        ? [new x509.Extension(san, isCritical, names.value)]
-        : []),
+      ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names, isCritical)]),
     ],
   });
   return `${certificate.toString('pem')}\n`;
