@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import v8 from 'node:v8';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
@@ -14,6 +16,7 @@ import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { BenchRun } from './bench-run.ts';
 import { prepareForeignCluster } from './foreign-cluster.ts';
 import { prepareForeignStore, writesPerPhase } from './foreign-store.ts';
+import { runBench } from './run-bench.ts';
 
 type Answer = readonly [code: number, body?: object, headers?: Record<string, string>];
 
@@ -180,3 +183,22 @@ void t.test(
     await t.rejects(new StoreClient('', { user }).connect(), { message });
   },
 );
+
+void t.test('the load generator lets its heap grow fast for an existing store too', async (t) => {
+  t.capture(StoreClient.prototype, 'call', () => Promise.reject(new Error('connection refused')));
+  const setFlags = t.capture(v8, 'setFlagsFromString');
+  syncBuiltinESMExports();
+  t.teardown(() => {
+    setFlags.restore();
+    syncBuiltinESMExports();
+  });
+  const settings = { command: '', image: '', durationMs: 100, rounds: 1, signal: AbortSignal.abort(), progress() {} };
+  await runBench({
+    ...settings,
+    storeSizes: [],
+    clusterSizes: [],
+    killsLeader: false,
+    store: { urls: [''], access: {} },
+  });
+  t.strictSame(setFlags()[0]?.args, ['--heap-growing-percent=300']);
+});

@@ -3,6 +3,7 @@ import { statfsSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { version } from '../../base/version.ts';
 import type { ClientConfig } from '../../client/types.ts';
 import { thisMachine, type BenchResult } from '../report/bench-result.ts';
@@ -64,6 +65,7 @@ const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 
 async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
   const { storeSizes, clusterSizes, etcd, killsLeader, store, cluster, image } = options;
+  if (store !== undefined) growHeapFast(); // for temporary stores, `warmGenerator` does this
   // check the existing store and cluster before putting load on either
   const measureStore = store && (await prepareForeignStore(run, store, warmStore));
   const measureCluster = cluster && (await prepareForeignCluster(run, cluster, image, warmApi));
