@@ -172,8 +172,8 @@ export interface ClientConfig extends ClientPem {
   /** the timeout of a whole request, except for watches; default 60 s */
   readonly requestTimeoutMs?: number;
   /**
-   * If a server sends nothing for this long during a request, the client probes it. If the probe fails, the client
-   * aborts its requests to that server. Default 5 s
+   * If a connection (with HTTP/1.1: a server) sends nothing for this long during a request, the client probes it. If
+   * the probe fails, the client aborts the requests on it. Default 5 s
    */
   readonly probeAfterSilenceMs?: number;
 }

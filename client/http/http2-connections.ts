@@ -61,12 +61,9 @@ export class Http2Connections {
     return undefined;
   }
 
-  /** Pings the server on all connections; rejects if a ping gets no response. False if no connection is open. */
-  async ping(signal: AbortSignal): Promise<boolean> {
-    if (this.#open.size === 0) return false;
-    const answers = [...this.#open.keys()].map((connection) => connection.ping());
-    await unlessAborted(Promise.all(answers), signal);
-    return true;
+  /** The connections on which the client waits for data. */
+  get waiting(): RequestConnection[] {
+    return [...this.#open.keys()].filter(({ silentSinceMs }) => silentSinceMs < Infinity);
   }
 
   /** Returns undefined if no connection can accept another request. */
@@ -132,7 +129,7 @@ export class Http2Connections {
   }
 
   async #begin(socket: TLSSocket, context: SecureContext): Promise<void> {
-    const connection = new RequestConnection(socket, this.#url.host);
+    const connection = new RequestConnection(socket, this.#url.host, this.#clock);
     socket.once('close', () => this.#open.delete(connection));
     this.#open.set(await connection.ready(), context);
   }

@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { InFlight } from '../../base/in-flight.ts';
-import { systemClock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { headerBytes } from '../../base/http/header-bytes.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Connection, streamIdMax, type ServedStream, type StreamTable } from '../../wire/http2/connection.ts';
@@ -72,6 +72,12 @@ function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
 
 /** An HTTP/2 client connection that carries concurrent requests. */
 export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
+  /**
+   * Since when the client waits for data; Infinity if it expects none. Only data from the server ends the wait, so the
+   * silence adds up over requests that time out one after another.
+   */
+  silentSinceMs = Infinity;
+  readonly #clock: Clock;
   readonly #socket: TLSSocket;
   readonly #authority: string;
   readonly #writer: RequestWriter<Exchange>;
@@ -82,7 +88,8 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   #isClosing = false;
 
   /** `socket` must already be connected to a server that speaks HTTP/2. */
-  constructor(socket: TLSSocket, authority: string) {
+  constructor(socket: TLSSocket, authority: string, clock: Clock) {
+    this.#clock = clock;
     this.#socket = socket;
     this.#authority = authority;
     this.#writer = new RequestWriter(socket);
@@ -90,7 +97,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
       writer: this.#writer,
       streams: this,
       readHead: answerHead,
-      nowMs: () => systemClock.monotonicMs(),
+      nowMs: () => clock.monotonicMs(),
       onGoAway: (lastStreamId) => this.#goAway(lastStreamId),
       concurrentStreamsMax: 0,
       streamWindow,
@@ -98,6 +105,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     });
     socket.on('data', (chunk: Buffer) => {
       this.#connection.receive(chunk);
+      this.silentSinceMs = this.size > 0 ? this.#connection.heardAtMs : Infinity;
       this.#notifyListeners();
     });
     socket.on('drain', () => this.#connection.drained());
@@ -126,8 +134,8 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     return this.#waitForData();
   }
 
-  destroy(): void {
-    this.cancelAll('this client has ended the connection');
+  destroy(why = 'this client has ended the connection'): void {
+    this.cancelAll(why);
     this.#socket.destroy();
   }
 
@@ -147,6 +155,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     if (exchange.id >= streamIdMax) this.#isClosing = true;
     if (this.#exchanges.size === 0) this.#socket.ref();
     this.#exchanges.set(exchange.id, exchange);
+    if (this.silentSinceMs === Infinity) this.silentSinceMs = this.#clock.monotonicMs();
     const abort = (): void => {
       this.cancel(exchange);
       exchange.fail(signal.reason as Error);

@@ -1,4 +1,5 @@
 import type { SecureContext } from 'node:tls';
+import { unlessAborted } from '../../base/abort.ts';
 import { InFlight } from '../../base/in-flight.ts';
 import type { Clock } from '../../base/clock.ts';
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
@@ -7,13 +8,6 @@ import { Http2Connections } from './http2-connections.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
 import type { ClientConfig } from '../types.ts';
 
-class ServerSilentError extends Error {
-  override name = 'ServerSilentError';
-  constructor(url: string) {
-    super(`${url} does not answer any more`);
-  }
-}
-
 /** An in-flight request; `abandon` ends it with an error. */
 interface Exchange {
   abandon(error: Error): void;
@@ -21,8 +15,9 @@ interface Exchange {
 
 /**
  * The connections to one API server. A server that is paused or cut off without a TCP reset would keep watches open
- * forever. So if the server is silent for a while during a request, we send a ping (with HTTP/1.1 a request for
- * `/livez`). If the ping gets no answer either, all requests to that server fail.
+ * forever. So we ping each HTTP/2 connection that is silent for a while during a request, and close it if the ping gets
+ * no answer either. HTTP/1.1 has no ping: if the whole server is silent, we request `/livez`, and if that fails, so do
+ * all requests to that server.
  */
 export class ServerConnection {
   readonly url: string;
@@ -76,7 +71,7 @@ export class ServerConnection {
   begin(exchange: Exchange): () => void {
     if (this.#exchanges.size === 0) {
       this.#heardAtMs = this.#clock.monotonicMs();
-      this.#scheduleProbe(this.#probeAfterMs);
+      this.#scheduleProbe(this.#untilProbeMs());
     }
     this.#exchanges.set(exchange, exchange);
     return () => {
@@ -94,14 +89,24 @@ export class ServerConnection {
     this.#http2?.close();
     await (await this.#http1)?.close();
     // end the remaining requests: with a proxy, undici loses track of those that began before a certificate renewal
-    for (const exchange of this.#exchanges.values()) exchange.abandon(new Error('the client is closed'));
+    this.#abandonAll('the client is closed');
+  }
+
+  #abandonAll(why: string): void {
+    for (const exchange of this.#exchanges.values()) exchange.abandon(new Error(why));
+    this.#http2?.reset();
+  }
+
+  #untilProbeMs(): number {
+    const sinceMs = Math.min(this.#heardAtMs, ...(this.#http2?.waiting ?? []).map((each) => each.silentSinceMs));
+    return Math.max(0, sinceMs + this.#probeAfterMs - this.#clock.monotonicMs());
   }
 
   #scheduleProbe(delayMs: number): void {
     this.#cancelProbe?.();
     this.#cancelProbe = this.#clock.after(delayMs, () => {
-      const silentMs = this.#clock.monotonicMs() - this.#heardAtMs;
-      if (silentMs < this.#probeAfterMs) this.#scheduleProbe(this.#probeAfterMs - silentMs);
+      const leftMs = this.#untilProbeMs();
+      if (leftMs > 0) this.#scheduleProbe(leftMs);
       else void this.#probe();
     });
   }
@@ -116,16 +121,19 @@ export class ServerConnection {
   async #probe(): Promise<void> {
     const abort = new AbortController();
     const cancel = this.#clock.after(this.#probeAfterMs, () => abort.abort());
-    try {
-      if ((await this.#http2?.ping(abort.signal)) !== true) await this.#askLivez(abort.signal);
-      this.heard();
-    } catch {
-      this.markDown(this.#probeAfterMs);
-      for (const exchange of this.#exchanges.values()) exchange.abandon(new ServerSilentError(this.url));
-      this.#http2?.reset();
-    } finally {
-      cancel();
-    }
+    const check = async (answer: Promise<void>, end: (why: string) => void): Promise<void> => {
+      try {
+        await unlessAborted(answer, abort.signal);
+        this.heard();
+      } catch {
+        this.markDown(this.#probeAfterMs);
+        end(`${this.url} does not answer any more`);
+      }
+    };
+    const pings = (this.#http2?.waiting ?? []).map((each) => check(each.ping(), (why) => each.destroy(why)));
+    if (pings.length > 0) await Promise.all(pings);
+    else await check(this.#askLivez(abort.signal), (why) => this.#abandonAll(why));
+    cancel();
     if (this.#exchanges.size > 0) this.#scheduleProbe(this.#probeAfterMs);
   }
 }
