@@ -20,7 +20,9 @@ import {
 } from '../../../base/http/spdy-frames.ts';
 import { SpdyHeaderReader } from './spdy-headers.ts';
 
+const refusedStatus = 3;
 const cancelStatus = 5;
+/** Each forwarded connection takes two streams. */
 const streamsMax = 1_000;
 const unreadBytesMax = 1024 * 1024;
 /** Our ping id is odd, so clients do not answer (SPDY/3.1, 2.6.5). An answer would queue behind their unread input. */
@@ -102,8 +104,12 @@ export async function serveSpdy(
   const open = async (flags: number, payload: Buffer): Promise<void> => {
     const id = payload.readUInt32BE(0) & 0x7fff_ffff;
     const found = await headers.read(payload.subarray(10));
-    if (socket.destroyed || streams.size >= streamsMax || streams.has(id))
-      throw new Error(`SPDY stream ${id} cannot be opened`);
+    if (socket.destroyed || streams.has(id)) throw new Error(`SPDY stream ${id} cannot be opened`);
+    // refuse only after reading the headers, because all header blocks share one zlib stream
+    if (streams.size >= streamsMax) {
+      socket.write(controlFrame(frameType.rstStream, uint32s(id, refusedStatus)));
+      return;
+    }
     const stream = new SpdyStream(id, found, socket, () => streams.delete(id));
     streams.set(id, stream);
     socket.write(controlFrame(frameType.synReply, Buffer.concat([uint32s(id), headerBlock({}, !hasReplied)])));
