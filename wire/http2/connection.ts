@@ -94,7 +94,7 @@ export class Connection<Stream extends ServedStream, Head> {
     this.#writer = options.writer;
     this.#streams = options.streams;
     this.#heads = new HeadCache(new HpackDecoder(options.headerListBytesMax), options.readHead);
-    this.#flood = new FloodGuard(options.nowMs);
+    this.#flood = new FloodGuard(options.concurrentStreamsMax);
     this.heardAtMs = options.nowMs();
     this.#writer.settings(announced(options));
     this.#writer.giveWindow(0, connectionWindow - defaultWindow);
@@ -212,7 +212,7 @@ export class Connection<Stream extends ServedStream, Head> {
 
   /** Counts a frame against the flood limits. Only the server side enforces them. */
   #count(kind: FloodKind): void {
-    if (!this.#isClient) this.#flood.count(kind);
+    if (!this.#isClient) this.#flood.count(kind, this.heardAtMs);
   }
 
   #resetStream({ streamId, code }: StreamError): void {

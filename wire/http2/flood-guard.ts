@@ -13,18 +13,25 @@ const perSecondMax = {
   empty: 20_000,
 } as const;
 export type FloodKind = keyof typeof perSecondMax;
+/** A client may send the frames of this many seconds at once. */
+const burstSeconds = 2;
+/**
+ * A client may also reset as many streams at once as it may have open, up to this number, because calls time out
+ * together during an election or a network stall.
+ */
+const resetBurstMax = 20_000;
 
 /** Closes connections that flood the server with useless frames. */
 export class FloodGuard {
-  readonly #nowMs: () => number;
-  #since = 0;
+  readonly #resetBurst: number;
   /** Streams from this id on are new until `#newUntilMs`. This saves a timestamp on each stream. */
   #firstNewId = 0;
   #newUntilMs = -Infinity;
-  readonly #counts: Record<FloodKind, number> = { ping: 0, settings: 0, reset: 0, empty: 0 };
+  /** A leaky bucket for each kind: the time at which it is empty again. */
+  readonly #emptyAtMs: Record<FloodKind, number> = { ping: 0, settings: 0, reset: 0, empty: 0 };
 
-  constructor(nowMs: () => number) {
-    this.#nowMs = nowMs;
+  constructor(concurrentStreamsMax: number) {
+    this.#resetBurst = Math.min(concurrentStreamsMax, resetBurstMax);
   }
 
   opened(streamId: number, nowMs: number): void {
@@ -38,16 +45,13 @@ export class FloodGuard {
     return streamId >= this.#firstNewId && nowMs < this.#newUntilMs;
   }
 
-  count(kind: FloodKind): void {
-    if (++this.#counts[kind] <= perSecondMax[kind]) return;
-    const nowMs = this.#nowMs();
-    if (nowMs - this.#since < windowMs) {
-      throw new ConnectionError(
-        errorCode.enhanceYourCalm,
-        `more than ${perSecondMax[kind]} ${kind} frames in a second`,
-      );
+  count(kind: FloodKind, nowMs: number): void {
+    const rate = perSecondMax[kind];
+    const frameMs = windowMs / rate;
+    const burst = Math.max(burstSeconds * rate, kind === 'reset' ? this.#resetBurst : 0);
+    this.#emptyAtMs[kind] = Math.max(this.#emptyAtMs[kind], nowMs) + frameMs;
+    if (this.#emptyAtMs[kind] - nowMs > burst * frameMs) {
+      throw new ConnectionError(errorCode.enhanceYourCalm, `more than ${rate} ${kind} frames in a second`);
     }
-    this.#since = nowMs;
-    for (const each of Object.keys(this.#counts) as FloodKind[]) this.#counts[each] = 0;
   }
 }

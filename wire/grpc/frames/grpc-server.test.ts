@@ -177,8 +177,8 @@ void t.test('a flood ends its connection with ENHANCE_YOUR_CALM, and other conne
   const cases: Record<string, Buffer> = {
     'pings': many(3000, () => frame(frameType.ping, 0, 0, Buffer.alloc(8))),
     'settings': many(1000, () => frame(frameType.settings, 0, 0)),
-    'rapid resets': many(3000, (i) => Buffer.concat([openCall(2 * i + 1), reset(2 * i + 1)])),
-    'empty data': Buffer.concat([many(0, () => preface), openCall(1), ...Array<Buffer>(50_000).fill(frame(frameType.data, 0, 1))]),
+    'rapid resets': many(30_000, (i) => Buffer.concat([openCall(2 * i + 1), reset(2 * i + 1)])),
+    'empty data': Buffer.concat([many(0, () => preface), openCall(1), ...Array<Buffer>(100_000).fill(frame(frameType.data, 0, 1))]),
     'an endless header block': Buffer.concat([hello, frame(frameType.headers, 0, 1, Buffer.alloc(10)), ...Array<Buffer>(100).fill(frame(frameType.continuation, 0, 1, Buffer.alloc(10)))]),
   }; // prettier-ignore
   for (const [name, bytes] of Object.entries(cases)) {
