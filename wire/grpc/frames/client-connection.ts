@@ -6,6 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { Connection, streamIdMax, type StreamTable } from '../../http2/connection.ts';
 import { errorCode, protocolError } from '../../http2/frame.ts';
 import type { DecodedBlock } from '../../http2/head-cache.ts';
+import { fieldOf } from '../../http2/request-head.ts';
 import { GrpcError, grpcCode, type GrpcCode } from '../server.ts';
 import { callEnd, type CallEnd } from './call-end.ts';
 import { headerListBytesMax } from './call-settings.ts';
@@ -189,7 +190,11 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   }
 
   headers(call: ClientCall, block: DecodedBlock<CallEnd>, endStream: boolean): void {
-    if (!endStream) return; // these are the response headers; only the trailers have the status
+    if (!endStream) {
+      // the status follows in the trailers, unless these are the headers of an error page
+      if (Number(fieldOf(block.fields, ':status') ?? 0) < 300) return;
+      if (call.requestsEnded) this.#writer.reset(call.id, errorCode.cancel); // otherwise `#end` does it
+    }
     const { code, message } = block.head(call.id);
     if (code !== grpcCode.ok) this.#end(call, new CallError(code, message));
     else if (this.#assemblers.get(call)?.end() === false) {

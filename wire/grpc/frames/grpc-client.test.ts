@@ -227,6 +227,33 @@ void t.test('a call to an unreachable server is reported as unsent, and the next
   t.match(await failureOf(client.unary(echo, Buffer.of(), timeoutMs)), { code: grpcCode.unavailable });
 });
 
+void t.test('an HTTP error of a proxy becomes a gRPC code, and the call does not count as unsent', async (t) => {
+  const proxy = createHttp2Server(({ url }, response) => {
+    const [, status, page] = url.split('/');
+    response.stream.respond({ ':status': Number(status) }, { endStream: page === 'empty' });
+    if (page === 'html') response.stream.end('<html></html>');
+  });
+  const client = clientOf(t, await listening(t, proxy));
+  const codes = {
+    302: grpcCode.unknown,
+    400: grpcCode.internal,
+    401: grpcCode.unauthenticated,
+    403: grpcCode.permissionDenied,
+    404: grpcCode.unimplemented,
+    429: grpcCode.unavailable,
+    500: grpcCode.unknown,
+    502: grpcCode.unavailable,
+    503: grpcCode.unavailable,
+    504: grpcCode.unavailable,
+  };
+  for (const [status, code] of Object.entries(codes)) {
+    for (const path of [`/${status}/empty`, `/${status}/html`]) {
+      const error = await failureOf(client.unary(path, Buffer.of(), timeoutMs));
+      t.strictSame([error.code, error.message, error.unsent], [code, `HTTP status ${status}`, false], path);
+    }
+  }
+});
+
 void t.test('the server never sees a call that was cancelled before the connection opened', async (t) => {
   const authority = await TestCa.make('CN=test');
   const heard: string[] = [];
