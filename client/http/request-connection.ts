@@ -111,7 +111,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     socket.on('drain', () => this.#connection.drained());
     socket.on('error', (error) => this.#connection.lost(messageOf(error)));
     socket.on('close', () => this.#connection.lost());
-    socket.setTimeout(keepAliveMs, () => {
+    socket.setTimeout(keepAliveMs).on('timeout', () => {
       if (this.size === 0) this.#closeSoon();
     });
     socket.unref();
