@@ -1,6 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { EtcdChannel, etcdWire } from './etcd-channel.ts';
+import { failureOf } from './etcd-messages.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
 const status = etcdWire.codec('etcdserverpb.StatusResponse').encode({ version: '3.6.0', leader: 1n });
@@ -33,4 +34,14 @@ void t.test('a member that does not respond counts as dead', async (t) => {
   const channel = new EtcdChannel('a', () => transportOf(false));
   t.equal(await channel.ping(), false);
   channel.close();
+});
+
+void t.test("a member's denial shows that it is alive, but a proxy's denial leads to another member", async (t) => {
+  const judged = async (message: string) => {
+    const error = Object.assign(new Error(message), { code: 7 });
+    const transport = { unary: () => Promise.reject(error) } as unknown as EtcdTransport;
+    return { isAlive: await new EtcdChannel('a', () => transport).ping(), isLost: failureOf(error) === 'lost' };
+  };
+  t.strictSame(await judged('etcdserver: permission denied'), { isAlive: true, isLost: false });
+  t.strictSame(await judged('HTTP status 403'), { isAlive: false, isLost: true });
 });

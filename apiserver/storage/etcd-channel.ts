@@ -2,7 +2,6 @@ import { systemClock } from '../../base/clock.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
 import { etcdCoreProto } from '../../wire/proto/etcd.ts';
 import { loadProto } from '../../wire/proto/load.ts';
-import { grpcCode } from '../../wire/grpc/server.ts';
 import { isCallFailure, type EtcdStream, type EtcdTransport, type StreamListener } from './etcd-transport.ts';
 import { TransferAwareCalls } from './transfer-aware-calls.ts';
 
@@ -108,7 +107,7 @@ export class EtcdChannel {
       this.leader = status.isLearner ? 0n : status.leader;
       return true;
     } catch (error) {
-      if (!isCallFailure(error) || error.code !== grpcCode.permissionDenied) return false;
+      if (!isCallFailure(error) || !error.message.includes('permission denied')) return false;
       this.version = versionWithoutStatus;
       this.leader = unknownLeader;
       return true;

@@ -73,6 +73,7 @@ export function failureOf(error: unknown): Failure {
   const kind = kinds.find(([text]) => text.test(error.message))?.[1];
   if (kind !== undefined) return new EtcdError(kind, error.message, { cause: error });
   if (error.unsent === true || refusals.test(error.message)) return 'refused';
-  if (transient.has(error.code)) return 'lost';
+  // a plain HTTP status comes from a proxy in front of the member, so the other members may still answer
+  if (transient.has(error.code) || error.message.startsWith('HTTP status ')) return 'lost';
   return new EtcdError('other', error.message, { cause: error });
 }
