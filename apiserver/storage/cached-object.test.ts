@@ -134,3 +134,13 @@ void t.test('the error for a value that is still encrypted names the missing set
   t.throws(() => stored(encoder.encode('k8s:enc:aesgcm:v1:k1:x')), /is encrypted, but --encryption-provider-config/);
   t.end();
 });
+
+void t.test('watches share the encoding of an object, but the object does not keep it alive', async (t) => {
+  const object = new CachedObject('/registry/pods/a', pod(), 7, '0');
+  let encodings = 0;
+  const encoded = () => object.encoded('json', () => Uint8Array.of(++encodings))[0];
+  t.strictSame([encoded(), encoded()], [1, 1]);
+  await nextTurn();
+  collectGarbage();
+  t.strictSame([encoded(), encoded()], [2, 2]);
+});

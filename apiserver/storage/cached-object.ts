@@ -69,7 +69,8 @@ export class CachedObject {
   #outline: KubeObject | undefined;
   #type: StoredJson['type'];
   #bareJson: string | undefined;
-  #frames: Map<string, Uint8Array | Promise<Uint8Array>> | undefined;
+  /** weak, so that the encodings for a watch's initial events do not stay for as long as the object does */
+  #frames: WeakRef<Map<string, Uint8Array | Promise<Uint8Array>>> | undefined;
 
   constructor(key: string, object: KubeObject, modRevision: number, lease: string, storedBytes = 0, form?: string) {
     this.key = key;
@@ -201,9 +202,10 @@ export class CachedObject {
     return `{"kind":"${kind ?? ''}","apiVersion":"${apiVersion ?? ''}",${bareJson.slice(1)}`;
   }
 
-  /** Returns the object in another encoding (a watch frame, protobuf, …). The result is cached for each `form`. */
+  /** Returns the object in another encoding (a watch frame, protobuf, …). It is cached for a while, per `form`. */
   encoded<Bytes extends Uint8Array | Promise<Uint8Array>>(form: string, make: () => Bytes): Bytes | Uint8Array {
-    const frames = (this.#frames ??= new Map());
+    const frames = this.#frames?.deref() ?? new Map<string, Uint8Array | Promise<Uint8Array>>();
+    if (frames.size === 0) this.#frames = new WeakRef(frames);
     const known = frames.get(form) as Bytes | Uint8Array | undefined;
     if (known !== undefined) return known;
     const made = make();
