@@ -35,6 +35,8 @@ void t.test('EventRing respects its byte limit', async (t) => {
   t.equal(revisions(ring, 10), undefined, 'an event larger than the whole ring is not kept either');
   ring.push(event(12, 10));
   t.strictSame(revisions(ring, 11), [12]);
+  ring.push({ ...event(13, 10), previous: event(12, 995).current });
+  t.equal(revisions(ring, 11), undefined, 'a large previous version counts too');
 });
 
 void t.test('EventRing drops events after 75 to 90 s, except the newest 100 (at most 512 KiB)', async (t) => {

@@ -13,6 +13,10 @@ export interface CacheEvent {
 /** The maximum total stored size of a ring's objects. Without this limit, large objects could fill gigabytes. */
 const ringBytesMax = 32 * 1024 * 1024;
 
+/** An event also keeps the previous version in memory, which may be much larger. */
+const bytesOf = ({ current, previous }: CacheEvent): number =>
+  Math.max(current.storedBytes, previous?.storedBytes ?? 0);
+
 /** The interval at which `EventRing.age` must be called. */
 export const agePeriodMs = 15_000;
 /** Events expire after 5 periods (75 s), as in kube-apiserver. That is longer than the time between two bookmarks. */
@@ -59,7 +63,7 @@ export class EventRing {
 
   push(event: CacheEvent): void {
     this.#events.push(event);
-    this.#bytes += event.current.storedBytes;
+    this.#bytes += bytesOf(event);
     while (this.#events.length - this.#head > this.capacity || this.#bytes > this.#bytesMax)
       this.#forgetOldest().current.pack(); // a large object may leave the ring before the code below packs it
     const behind = this.#events.at(-1 - unpackedEvents);
@@ -90,7 +94,7 @@ export class EventRing {
   #forgetOldest(): CacheEvent {
     const oldest = this.#events[this.#head] as CacheEvent;
     this.#completeAfter = oldest.revision;
-    this.#bytes -= oldest.current.storedBytes;
+    this.#bytes -= bytesOf(oldest);
     // free the event now; its slot in the array is removed later, in a batch
     this.#events[this.#head] = undefined;
     this.#head++;
