@@ -291,6 +291,22 @@ void t.test('BatchingSink sends batches, retries, and drops events above its lim
   t.strictSame(sent[1], ['d'], 'buffered events are sent on close');
 });
 
+void t.test(
+  'BatchingSink limits the size of its buffer, and loses no large event if the backend keeps up',
+  async (t) => {
+    const event = 'x'.repeat(2 ** 20);
+    const limits = { bufferMax: 10_000, batchMax: 400, waitMs: 30_000, perSecond: 0, burst: 0, retryMs: 1 };
+    let sent = 0;
+    const sink = new BatchingSink({ ...limits, log: silentLog, send: async ({ length }) => void (sent += length) });
+    for (let i = 0; i < 300; i++) await Promise.resolve(sink.write(event));
+    await sink.close();
+    t.equal(sent, 300);
+    for (let i = 0; i < 300; i++) sink.write(event);
+    await sink.close();
+    t.equal(sent, 300 + 128);
+  },
+);
+
 void t.test('TruncatingSink removes the bodies of long events', (t) => {
   const sink = new MemorySink();
   const short = new TruncatingSink(sink, 100);

@@ -22,12 +22,15 @@ export interface BatchingSinkOptions extends BatchSettings {
 }
 
 const attemptsMax = 5;
+/** The maximum total length of buffered events. With request and response bodies, one event can have megabytes. */
+const bufferCharsMax = 128 * 1024 * 1024;
 
 /** Collects events and sends them in batches. API requests do not wait for the delivery. */
 export class BatchingSink implements AuditSink {
   readonly #options: BatchingSinkOptions;
   readonly #clock: Clock;
   readonly #buffer: string[] = [];
+  #bufferChars = 0;
   readonly #stop = new AbortController();
   #tokens: number;
   #filledMs: number;
@@ -44,13 +47,14 @@ export class BatchingSink implements AuditSink {
 
   write(event: string): boolean {
     const { bufferMax, batchMax, waitMs, log } = this.#options;
-    if (this.#buffer.length >= bufferMax) {
+    if (this.#buffer.length >= bufferMax || this.#bufferChars + event.length > bufferCharsMax) {
       if (this.#lost++ % 1_000 === 0)
         log.error({ lost: this.#lost }, 'dropping audit events, because the buffer is full');
       return true; // the request continues, even if its event is lost
     }
     this.#buffer.push(event);
-    if (this.#buffer.length >= batchMax) this.#begin();
+    this.#bufferChars += event.length;
+    if (this.#buffer.length >= batchMax || this.#bufferChars > bufferCharsMax / 8) this.#begin();
     else this.#cancelWait ??= this.#clock.after(waitMs, () => this.#begin());
     return true;
   }
@@ -66,9 +70,14 @@ export class BatchingSink implements AuditSink {
   async #sendAll(): Promise<void> {
     while (this.#buffer.length > 0) {
       await this.#takeToken();
-      const batch = this.#buffer.splice(0, this.#options.batchMax);
-      await this.#deliver(batch);
+      await this.#deliver(this.#take(this.#options.batchMax));
     }
+  }
+
+  #take(count: number): string[] {
+    const events = this.#buffer.splice(0, count);
+    for (const event of events) this.#bufferChars -= event.length;
+    return events;
   }
 
   async #deliver(batch: readonly string[]): Promise<void> {
@@ -80,7 +89,7 @@ export class BatchingSink implements AuditSink {
       } catch (error) {
         if (attempt >= attemptsMax || this.#stop.signal.aborted) {
           // During shutdown, drop the remaining batches too, because each could take a whole timeout to fail.
-          const rest = this.#stop.signal.aborted ? this.#buffer.splice(0) : [];
+          const rest = this.#stop.signal.aborted ? this.#take(Infinity) : [];
           log.error(
             { events: batch.length + rest.length, err: error },
             'dropped audit events that could not be delivered',

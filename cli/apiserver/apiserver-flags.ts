@@ -109,7 +109,7 @@ const batching = (backend: 'log' | 'webhook', mode: readonly string[]): TableFla
     count(
       `${prefix}-batch-buffer-size`,
       10_000,
-      'maximum number of buffered events; when the buffer is full, new events are lost',
+      'maximum number of buffered events; beyond that or 128 MiB, new events are lost',
       1,
     ),
     count(`${prefix}-batch-max-size`, max, 'maximum number of events in a batch', 1),
