@@ -60,13 +60,15 @@ function equivalenceKeyOf({ pod, traits, requests, hostPorts }: PodInfo): string
   ]);
 }
 
+/** Each entry keeps its pod in memory, even after the pod is deleted. */
+const entriesMax = 500;
+
 /**
  * Caches the result for pods that fit on no node, until the cluster changes.
  * Equivalent pods, such as those of a ReplicaSet, reuse the result of the first one.
  */
 export class KnownRefusals {
   #state = '';
-  /** needs no size limit, because it has at most one entry per waiting pod */
   readonly #byEquivalenceKey = new Map<string, KnownRefusal>();
 
   /** `state` identifies the state of the cluster. Results that were cached for another state are ignored. */
@@ -77,7 +79,7 @@ export class KnownRefusals {
   }
 
   keep(pod: PodInfo, state: string, refusal: KnownRefusal): void {
-    if (state !== this.#state) this.#byEquivalenceKey.clear();
+    if (state !== this.#state || this.#byEquivalenceKey.size >= entriesMax) this.#byEquivalenceKey.clear();
     this.#state = state;
     const equivalenceKey = equivalenceKeyOf(pod);
     if (equivalenceKey !== undefined) this.#byEquivalenceKey.set(equivalenceKey, refusal);

@@ -106,8 +106,9 @@ export class PodFacts {
 
   #remember(uid: string, meta: PodMeta = {}): PodMeta {
     if (this.#known.size >= podsMax) this.#known.clear();
-    const { annotations, labels, ownerReferences } = meta;
-    const facts = { annotations, labels, ownerReferences } as PodMeta;
+    const { annotations = {}, labels, ownerReferences } = meta;
+    const used = Object.entries(annotations).filter(([key]) => key.startsWith(servicePrefix)); // others can be large
+    const facts = { annotations: Object.fromEntries(used), labels, ownerReferences } as PodMeta;
     this.#known.set(uid, facts);
     return facts;
   }
