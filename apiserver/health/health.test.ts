@@ -1,8 +1,7 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { sleep } from '../../base/clock.ts';
+import { collectGarbage } from '../../base/system/release-memory.ts';
 import type { HealthCheck } from './health-check.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import { fakeContext, type FakeReply } from '../testing/fake-context.ts';
@@ -170,12 +169,10 @@ void t.test(
 );
 
 void t.test('the metrics of a stopped server can be garbage-collected while the process runs on', async (t) => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
   const metrics = ((): WeakRef<object> => new WeakRef(new ApiServerMetrics({ serves: () => true })))();
   for (let i = 0; i < 50 && metrics.deref() !== undefined; i++) {
     await sleep(10);
-    collect();
+    collectGarbage();
   }
   t.equal(metrics.deref(), undefined);
 });

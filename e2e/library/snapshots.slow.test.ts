@@ -2,13 +2,12 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import type { APIResourceList } from '../../api/types/meta-v1.ts';
 import { sleep } from '../../base/clock.ts';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { seededRandom, type Random } from '../../base/random.ts';
+import { collectGarbage } from '../../base/system/release-memory.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -152,8 +151,6 @@ for (const replicas of [1, 3] as const) {
 }
 
 void t.test(`${clustersInARow} clusters in a row leave nothing behind`, async (t) => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
   const folder = t.testdir();
   const before = { TMPDIR: process.env['TMPDIR'] };
   process.env['TMPDIR'] = `${folder}/tmp`;
@@ -173,7 +170,7 @@ void t.test(`${clustersInARow} clusters in a row leave nothing behind`, async (t
     t.notOk(existsSync(cluster.dataDir));
     await t.rejects(fetch(cluster.server), { cause: { code: 'ECONNREFUSED' } }, 'its port is free');
     if (i !== clustersToWarmUp && i !== clustersInARow) continue;
-    collect();
+    collectGarbage();
     const { heapUsed } = process.memoryUsage();
     if (i === clustersToWarmUp) heapBytes = heapUsed;
     else t.ok(heapUsed - heapBytes < heapBytesMax, `${heapUsed - heapBytes} bytes of heap growth`);

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { collectGarbage } from '../../base/system/release-memory.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { KnownNames } from './known-names.ts';
 
@@ -55,10 +54,8 @@ const client = {
 } as unknown as KubeClient;
 
 void t.test(`KnownNames uses less than ${usedMbMax} MB for ${count} Services`, async (t) => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
   const usedMb = (): number => {
-    collect();
+    collectGarbage();
     return process.memoryUsage().heapUsed / 1e6;
   };
   const before = usedMb();

@@ -1,9 +1,8 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { Slices } from '../../../base/time/slices.ts';
+import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import { entryFor } from '../../registry/registry.ts';
@@ -194,8 +193,6 @@ void t.test('watch', async (t) => {
 });
 
 void t.test('an open watch does not keep its initial objects in memory', async (t) => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
   const client = new MemoryEtcd().client();
   const prefix = '/registry/configmaps/';
   const cache = new WatchCache({ client, prefix, eventsMax: 1 });
@@ -233,7 +230,7 @@ void t.test('an open watch does not keep its initial objects in memory', async (
   for (const name of ['first', 'other', 'other']) await write(name);
   for (let i = 0; i < 50 && first.deref() !== undefined; i++) {
     await sleep(10);
-    collect();
+    collectGarbage();
   }
   t.equal(first.deref(), undefined);
   abort.abort();

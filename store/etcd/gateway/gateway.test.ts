@@ -3,10 +3,9 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import http2 from 'node:http2';
 import type { Readable, Writable } from 'node:stream';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
+import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
@@ -153,12 +152,10 @@ void t.test('a call ends when its client disconnects or its grpc-timeout passes'
   await eventually('the timed-out request has left the queue too', async () => (await inLine('g')) === 1);
 });
 
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
 /** Returns the memory that buffers use after a garbage collection. */
 function externalBytes(): number {
-  collect();
-  collect(); // buffers are freed in the background, and the next collection waits for that
+  collectGarbage();
+  collectGarbage(); // buffers are freed in the background, and the next collection waits for that
   return process.memoryUsage().external;
 }
 
