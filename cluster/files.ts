@@ -42,7 +42,7 @@ export {
   updateState,
 } from './state/layout/state.ts';
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
-export { hasLostProject, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
+export { hasLostProject, mayBeUnmounted, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {
   DamagedStateError,
   removalReasonOf,

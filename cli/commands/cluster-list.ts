@@ -2,10 +2,11 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isSameFile } from '../../base/files/same-file.ts';
 import { counted } from '../../base/text/counted.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
-import { hasLostProject, linkTarget, loadState, originOf } from '../../cluster/files.ts';
+import { hasLostProject, linkTarget, loadState, mayBeUnmounted, originOf } from '../../cluster/files.ts';
 import { canAsk, confirm } from '../ask.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { wantsJson } from '../wants-json.ts';
@@ -66,6 +67,17 @@ function isLinkedHere(dataDir: string): boolean {
   }
 }
 
+/** True if `prune` deletes the cluster. For a cluster whose project may only be unmounted, prints why it stays. */
+function checkPrunable({ dataDir, project, isProjectGone }: Entry): boolean {
+  if (!isProjectGone) return false;
+  if (!mayBeUnmounted(dataDir)) return true;
+  print(
+    `\`kuorum prune\` keeps the cluster of ${project}, because that project may be on an unmounted disk. ` +
+      `If you have deleted the project, run \`kuorum reset --data-dir ${shellQuote(dataDir)}\``,
+  );
+  return false;
+}
+
 /** `kuorum list` */
 export function list(output: string | undefined): void {
   const isJson = wantsJson(output);
@@ -73,7 +85,7 @@ export function list(output: string | undefined): void {
   if (isJson) return print(JSON.stringify(entries, null, 2));
   print(entries.length === 0 ? 'No clusters; `kuorum up` creates one' : tableOf(entries));
   for (const { problem } of entries) if (problem !== undefined) print(`\n${problem}`);
-  const gone = entries.filter(({ isProjectGone }) => isProjectGone);
+  const gone = entries.filter(checkPrunable);
   if (gone.length > 0)
     print(`\n\`kuorum prune\` deletes ${counted(gone.length, 'cluster')} whose project is gone\n${movedNote}`);
 }
@@ -81,10 +93,11 @@ export function list(output: string | undefined): void {
 /** `kuorum prune` */
 export async function prune(yes: boolean): Promise<void> {
   forgetGoneClusters();
-  const gone = knownClusters()
-    .map(entryOf)
-    .filter(({ isProjectGone }) => isProjectGone);
-  if (gone.length === 0) return print('Nothing to delete: the project folder of every cluster still exists');
+  const entries = knownClusters().map(entryOf);
+  if (!entries.some(({ isProjectGone }) => isProjectGone))
+    return print('Nothing to delete: the project folder of every cluster still exists');
+  const gone = entries.filter(checkPrunable);
+  if (gone.length === 0) return;
   if (gone.some(({ dataDir }) => isLinkedHere(dataDir))) {
     throw new UserError(
       'nothing was deleted: this project has moved, so its cluster counts as gone. First keep it with `kuorum up`, or delete it with `kuorum reset`',
@@ -95,5 +108,5 @@ export async function prune(yes: boolean): Promise<void> {
     if (!canAsk()) throw new UserError('nothing was deleted; add --yes to delete these clusters with all their data');
     await confirm('Delete these clusters with all their data?', 'deleted');
   }
-  for (const { dataDir } of gone) if (hasLostProject(dataDir)) await deleteCluster(dataDir);
+  for (const { dataDir } of gone) if (hasLostProject(dataDir) && !mayBeUnmounted(dataDir)) await deleteCluster(dataDir);
 }

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { nearestExisting } from '../../../base/files/nearest-existing.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
@@ -59,6 +60,15 @@ export function hasLostProject(dataDir: string): boolean {
   // the search above ignores errors. Throw them now, because `kuorum prune` deletes a cluster without a project
   for (const name of readNames(links)) lstatSync(join(links, name), { throwIfNoEntry: false });
   return true;
+}
+
+/**
+ * True if the project's path now leads to another file system than at the last `up`, as when its disk is unmounted.
+ * This is no proof, because some file systems get a new device number with each mount.
+ */
+export function mayBeUnmounted(dataDir: string): boolean {
+  const { links, linksId } = originOf(dataDir);
+  return links !== undefined && linksId !== undefined && idOf(nearestExisting(links)).device !== linksId.device;
 }
 
 /** Like `hasLostProject`, but also true if access to the project is denied, as for a copy of another user's data. */
