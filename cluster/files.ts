@@ -17,6 +17,7 @@ export {
   checkBackupFile,
   clusterFolderFault,
   logFolderFault,
+  danglingLinkFault,
   memberFolderFault,
   refuse,
   unusedData,

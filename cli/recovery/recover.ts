@@ -27,7 +27,7 @@ import {
   unfinishedWork,
   withRun,
 } from '../../cluster/cluster.ts';
-import { suggestFolder, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
+import { danglingLinkFault, suggestFolder, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { askMachines, chooseSurvivor, highestTermOf, planRecovery } from '../../cluster/machines/machines.ts';
 import type { Finding, ObservedForRecovery } from '../../cluster/machines/machines.ts';
@@ -37,6 +37,8 @@ const unchanged = 'Nothing was changed';
 
 /** Only missing or provably damaged data counts as lost. Throws for other unreadable data: it may be intact. */
 async function finding(name: string, dataDir: string): Promise<Finding> {
+  const linkFault = danglingLinkFault(dataDir);
+  if (linkFault !== undefined) throw new UserError(`${unchanged}, because ${linkFault}`);
   try {
     return { name, found: await readSurvivor(dataDir, silentLog) };
   } catch (error) {

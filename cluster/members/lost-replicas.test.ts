@@ -9,6 +9,8 @@ import { logFileOf } from '../processes/processes.ts';
 import { fenceRefusal, saveFence } from './recovery-fence.ts';
 import { saveState } from '../state/layout/state.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { memberFolderFault } from '../state/folders/refuse-folder.ts';
+import { storeFlagsOf } from '../state/layout/store-flags.ts';
 import {
   checkDamage,
   checkMajorityLeft,
@@ -56,6 +58,28 @@ void t.test('a replica whose folder cannot be read is not lost', (t) => {
   // a loop of links stands in for missing permissions, which do not stop root
   symlinkSync('replica-2', folderOf(layout, 2));
   t.strictSame(lostOf(layout), []);
+  t.end();
+});
+
+void t.test('a replica with a dangling link must not start, and is not lost until the link is removed', (t) => {
+  for (const part of ['', 'raft', 'store']) {
+    const layout = newCluster(t);
+    begin(layout, 1, 2, 3);
+    noteStarted(layout);
+    const replica = layout.replicas[1]!;
+    const link = join(replica.dir, part);
+    const target = join(layout.dataDir, 'disk', 'data');
+    rmSync(link, { recursive: true, force: true });
+    symlinkSync(target, link);
+    t.strictSame(lostOf(layout), [], link);
+    t.match(
+      memberFolderFault(replica.dir, storeFlagsOf(layout, replica)),
+      `${link} links to ${target}, which is missing`,
+    );
+    rmSync(link);
+    // the member itself finds that its store is gone
+    t.strictSame(lostOf(layout), part === 'store' ? [] : ['replica-2'], link);
+  }
   t.end();
 });
 

@@ -10,6 +10,7 @@ import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { fenceReason } from './recovery-fence.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
+import { danglingLinkFault } from '../state/folders/refuse-folder.ts';
 
 /**
  * True if the replica has a Raft log. The `store` folder does not matter here: a member can rebuild it from the log,
@@ -17,8 +18,9 @@ import { isRootOnUsersCluster } from '../state/folders/cluster-owner.ts';
  */
 export const hasLog = ({ dir }: Pick<ReplicaPlace, 'dir'>): boolean => existsSync(join(dir, 'raft'));
 
-/** True if the log is known to be missing. For an inaccessible folder, both this and `hasLog` are false. */
-export const hasNoLog = ({ dir }: ReplicaPlace): boolean => isMissing(join(dir, 'raft'));
+/** True if the log is known to be missing. For an inaccessible folder or a dangling link, `hasLog` is false too. */
+export const hasNoLog = ({ dir }: ReplicaPlace): boolean =>
+  isMissing(join(dir, 'raft')) && danglingLinkFault(dir) === undefined;
 
 /** Returns the replicas that have or ever had a log. */
 export function everStarted(layout: Layout): readonly string[] {

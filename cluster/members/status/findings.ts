@@ -24,6 +24,7 @@ import { runtimeProblem } from '../../processes/runtime/probe-runtime.ts';
 import { nodeFolderFaults } from '../../processes/runtime/node-folders.ts';
 import { containerdSocket, runtimeOf } from '../../processes/runtime/choose-runtime.ts';
 import { fault, faultOf, ok, warning, type Finding } from '../../../base/system/finding.ts';
+import { danglingLinkFault, refuse } from '../../state/folders/refuse-folder.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 
 export async function checkPorts(layout: Layout, hasData: boolean): Promise<Finding> {
@@ -96,6 +97,7 @@ export function checkData(layout: Layout): Finding[] {
   const findings: Finding[] = [];
   for (const { name, dir } of layout.replicas) {
     try {
+      refuse(danglingLinkFault(dir));
       checkDataVersion(dir);
     } catch (error) {
       findings.push(faultOf('data', `${name}: ${messageOf(error)}`));

@@ -1,7 +1,8 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readlinkSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BootstrapOptions, memberDefaults } from '../../../store/etcd/options/member-options.ts';
 import { restoringName } from '../../../base/files/data-folder.ts';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { contentOf, etcdFolderOf, findAncestorWith, findSubfoldersWith, isOurLog, namesIn } from './folder-content.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -46,6 +47,18 @@ const namesOf = (folder: string): string => {
   return `${names.slice(0, namesShown).join(', ')}${names.length > namesShown ? ' …' : ''}`;
 };
 
+/** Describes a dangling symlink to a member's data. Such a link proves no loss, because its disk may be unmounted. */
+export function danglingLinkFault(dir: string): string | undefined {
+  for (const link of [dir, join(dir, 'raft'), join(dir, 'store')].filter(isMissing)) {
+    try {
+      return `${link} links to ${readlinkSync(link)}, which is missing. Mount its disk. If that data is lost, remove the link, so that the member can heal or be replaced`;
+    } catch {
+      // not a link
+    }
+  }
+  return undefined;
+}
+
 /**
  * Returns why a member of the store must not use this folder. Returns undefined if the folder is unused or already
  * belongs to a Kuorum member.
@@ -54,7 +67,7 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
   const dir = resolve(folder);
   const content = contentOf(dir);
   if (existsSync(join(dir, restoringName))) return `${dir} contains an unfinished restore. Empty it, and restore again`;
-  if (content === undefined || content === 'member') return undefined;
+  if (content === undefined || content === 'member') return danglingLinkFault(dir);
   if (content === 'etcd') {
     const into = shellQuote(`${etcdFolderOf(dir) ?? dir}.kuorum`);
     return (
