@@ -1,9 +1,16 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
 import { hexOf } from './digest.ts';
+import { copiesIdsOf } from './lower-links.ts';
 import { parseDescription, type ImageDescription } from './manifest.ts';
+
+interface StoredConfig {
+  readonly bytes: Buffer;
+  readonly description: ImageDescription;
+}
 
 /** The configs of images, each in a file that is named after the image's id. */
 export class ConfigStore {
@@ -17,14 +24,41 @@ export class ConfigStore {
     return join(this.#folder, hexOf(id));
   }
 
-  /** Returns undefined if the config is absent or damaged. */
-  async get(id: string): Promise<{ readonly bytes: Buffer; readonly description: ImageDescription } | undefined> {
+  /** Returns undefined if the config is absent or damaged. Rejects if its file cannot be read. */
+  async #read(id: string): Promise<StoredConfig | undefined> {
+    const bytes = await readFile(this.fileOf(id)).catch(undefinedIfMissing);
     try {
-      const bytes = await readFile(this.fileOf(id));
-      return { bytes, description: parseDescription(bytes, { isStored: true }) };
-    } catch (error) {
-      return undefinedUnlessShortage(error);
+      return bytes && { bytes, description: parseDescription(bytes, { isStored: true }) };
+    } catch {
+      return undefined;
     }
+  }
+
+  /** Returns undefined if the config is absent, damaged or unreadable. */
+  get(id: string): Promise<StoredConfig | undefined> {
+    return this.#read(id).catch(undefinedUnlessShortage);
+  }
+
+  /**
+   * Returns the layers of the images. `areKnown` is false if a config is unreadable, or if the config of an image in
+   * `used` is absent or damaged.
+   */
+  async layersOf(
+    ids: Iterable<string>,
+    used?: ReadonlySet<string>,
+  ): Promise<{ diffIds: Set<string>; areKnown: boolean }> {
+    const diffIds = new Set<string>();
+    let areKnown = true;
+    for (const id of ids) {
+      const stored = await this.#read(id).catch((error: unknown) => {
+        areKnown = false;
+        return undefinedUnlessShortage(error);
+      });
+      if (stored === undefined && used?.has(id)) areKnown = false;
+      const own = stored?.description.diffIds ?? [];
+      for (const diffId of [...own, ...copiesIdsOf(own)]) diffIds.add(diffId);
+    }
+    return { diffIds, areKnown };
   }
 
   async put(id: string, bytes: Buffer): Promise<void> {

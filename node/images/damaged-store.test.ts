@@ -105,6 +105,19 @@ void t.test('prune and a repair keep the files that a container of a damaged ima
   t.equal((await stat(join(dirname(files), 'damaged/files/base'))).ino, ino);
 });
 
+void t.test('prune keeps the layers of an image whose config cannot be read for a while', async (t) => {
+  const { store, image } = await filledStore(await memoryFolder(t));
+  await store.release('container');
+  const config = join(store.folder, 'blobs', image.id.slice('sha256:'.length));
+  // a folder stands in for missing permissions, which do not stop root
+  await fs.rename(config, `${config}.away`);
+  await mkdir(config);
+  await store.prune();
+  await fs.rmdir(config);
+  await fs.rename(`${config}.away`, config);
+  t.strictSame((await store.resolve(image.id))?.layers, image.layers);
+});
+
 void t.test('a pull refills an emptied layer of an earlier release, but accepts a layer without files', async (t) => {
   const registry = await startRegistry();
   t.teardown(() => registry.close());

@@ -16,7 +16,6 @@ import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
 import { removeAbandoned } from './leftovers.ts';
 import { withLease } from './lease.ts';
-import { copiesIdsOf } from './lower-links.ts';
 import { parseDescription, requirePlatform, thisPlatform, type ImageConfig, type Platform } from './manifest.ts';
 import { pullImage } from './pull-image.ts';
 import { nameOf, parseReference, type ImageReference } from './reference.ts';
@@ -370,26 +369,17 @@ export class ImageStore {
     throw new ImageError('unavailable', `${label}: its layers kept being removed while it was being added`);
   }
 
-  async #diffIdsOf(ids: Iterable<string>): Promise<Set<string>> {
-    const diffIds = new Set<string>();
-    for (const id of ids) {
-      const own = (await this.#configs.get(id))?.description.diffIds ?? [];
-      for (const diffId of [...own, ...copiesIdsOf(own)]) diffIds.add(diffId);
-    }
-    return diffIds;
-  }
-
   async #detachUnneeded(candidates: ReadonlySet<string>, orphanAgeMs?: number): Promise<(() => Promise<void>)[]> {
     const uses = await this.#uses.list();
     const needed = idsIn([...(await this.#names.list()), ...uses]);
     const unneeded = [...candidates].filter((id) => !needed.has(id));
-    const neededLayers = await this.#diffIdsOf(needed);
-    // if an image in use has a damaged config, its layers are unknown, so keep all layers until a later prune
-    const areUsedLayersKnown = (await Promise.all([...idsIn(uses)].map((id) => this.#configs.get(id)))).every(Boolean);
+    // if some needed layers are unknown, keep all layers until a later prune
+    const { diffIds: neededLayers, areKnown } = await this.#configs.layersOf(needed, idsIn(uses));
     const deletions: (() => Promise<void>)[] = [];
-    const unneededLayers = new Set([...(await this.#diffIdsOf(unneeded)), ...(await this.#layers.old(orphanAgeMs))]);
+    const { diffIds } = await this.#configs.layersOf(unneeded);
+    const unneededLayers = new Set([...diffIds, ...(await this.#layers.old(orphanAgeMs))]);
     for (const diffId of unneededLayers) {
-      if (areUsedLayersKnown && !neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
+      if (areKnown && !neededLayers.has(diffId)) deletions.push(await this.#layers.takeAway(diffId));
     }
     for (const id of unneeded) await this.#configs.remove(id);
     return deletions;
