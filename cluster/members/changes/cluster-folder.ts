@@ -1,9 +1,9 @@
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
 import { refuseOnMachines } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
@@ -65,16 +65,20 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
           `\`kuorum down --data-dir ${shellQuote(from)}\`. To begin with an empty one, run \`kuorum reset\` here`,
       );
     }
-    const to = freeDataDir(folder);
-    await removeAsRoot([to]); // remove the remains of an interrupted copy
-    makeFolderSync(to, 0o700);
+    // an existing folder may hold the data of an earlier project that has lost its cluster.json
+    const to = freeDataDir(folder, existsSync);
+    const partial = `${to}.partial`;
+    await removeAsRoot([partial]); // remove the remains of an interrupted copy
+    makeFolderSync(partial, 0o700);
     // the project may have been moved with `cp` and `rm`; `kuorum prune` then deletes whatever stays behind
     const isMoved = hasLostProject(from);
     const names = namesIn(from).filter((name) => copiedNames.test(name) || (isMoved && movedNames.test(name)));
     await copyAsRoot(
       names.map((name) => join(from, name)),
-      to,
+      partial,
     );
+    renameSync(partial, to);
+    syncToDisk(dirname(to));
     noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
     linkTo(to, folder);

@@ -47,10 +47,10 @@ function nameFor(folder: string): string {
 }
 
 /** Returns an unused data folder for a new cluster of the project in `folder`. Concurrent calls get the same path. */
-export function freeDataDir(folder: string): string {
+export function freeDataDir(folder: string, isTaken: (dataDir: string) => boolean = hasCluster): string {
   const first = join(clustersFolder(), nameFor(folder));
   let dataDir = first;
-  for (let n = 2; hasCluster(dataDir) || isLink(dataDir); n++) dataDir = `${first}-${n}`;
+  for (let n = 2; isTaken(dataDir) || isLink(dataDir); n++) dataDir = `${first}-${n}`;
   return dataDir;
 }
 
