@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { Test } from 'tap';
+import { advanceWallClock } from '../../base/clock.ts';
 import { createCa } from '../../base/crypto/certificate.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
@@ -125,6 +126,21 @@ void t.test('backUpEvery explains an error of the disk', async (t) => {
   abort.abort();
   await running;
   t.match(said[0], /this is a file, but must be a folder/);
+});
+
+void t.test('backUpEvery counts the time in which the machine was suspended', async (t) => {
+  const said: string[] = [];
+  const abort = new AbortController();
+  t.intercept(process.stderr, 'write', { value: (text: string) => said.push(text) > 0 });
+  const everyMs = 86_400_000;
+  const options = { address: addressOf(gone), directory: t.testdir(), everyMs, keep: 1, once: false };
+  const running = backUpEvery({ ...options, signal: abort.signal });
+  await eventually('the first backup is tried', () => said.length === 1, timeoutMs);
+  advanceWallClock(everyMs);
+  t.teardown(() => advanceWallClock(-everyMs));
+  await t.resolves(eventually('the second backup is tried', () => said.length === 2, timeoutMs));
+  abort.abort();
+  await running;
 });
 
 void t.test('backUpEvery reports a failed backup and continues', async (t) => {

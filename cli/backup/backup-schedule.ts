@@ -4,7 +4,7 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { finalNameOf, newPartOf, removeDeadParts } from '../../base/files/part-file.ts';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
+import { rfc3339, sleepOrAdvance, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import type { BackupStatus } from '../../store/etcd/backup/backup-file.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -135,6 +135,7 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
   let hadHome = false;
   do {
     const beganMs = systemClock.monotonicMs();
+    const dueAtMs = systemClock.nowMs() + everyMs;
     try {
       if (hadHome) requireHome(home);
       report(await backUp(options), systemClock.monotonicMs() - beganMs);
@@ -147,7 +148,9 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
     }
     if (once) return;
     hadHome ||= !isMissing(home);
-    const nextMs = beganMs + everyMs;
-    await sleep(Math.max(0, nextMs - systemClock.monotonicMs()), systemClock, signal).catch(() => {});
+    // the monotonic clock stops while a laptop sleeps, and the wall clock can be set back, so use the earlier one
+    const leftMs = (): number => Math.min(beganMs + everyMs - systemClock.monotonicMs(), dueAtMs - systemClock.nowMs());
+    do await sleepOrAdvance(Math.max(0, leftMs()), systemClock, signal);
+    while (leftMs() > 0 && !signal.aborted);
   } while (!signal.aborted);
 }
