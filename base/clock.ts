@@ -1,7 +1,7 @@
 // the global `performance` is a getter, which costs as much as reading the clock
 import { performance } from 'node:perf_hooks';
 import { linkedAbort } from './abort.ts';
-import { Beat } from './time/beat.ts';
+import { Beat, delayMsMax } from './time/beat.ts';
 
 export { rfc3339, rfc3339Micro } from './time/rfc3339.ts';
 
@@ -109,9 +109,6 @@ function checkForJumps(): () => void {
     lastMs = offsetMs;
   });
 }
-
-/** The longest timer delay, 24 days. Node.js fires a timer with a longer delay immediately. */
-const delayMsMax = 2 ** 31 - 1;
 
 /**
  * Node.js runs timers before it reads sockets, so after a stall a timeout could fire although the response has already

@@ -1,3 +1,5 @@
+/** The longest timer delay, 24 days. Node.js fires a timer with a longer delay immediately. */
+export const delayMsMax = 2 ** 31 - 1;
 /** The length of one beat. The period of every task is a whole number of beats. */
 const beatMs = 100;
 /**
@@ -78,7 +80,7 @@ export class Beat {
     this.#timerAt = at;
     // let pending I/O be handled first; otherwise, after an event loop stall, tasks would see peers as unresponsive
     const fire = (): void => void setImmediate(() => this.#fire());
-    this.#timer = setTimeout(fire, Math.max(1, Math.ceil(at * beatMs - this.#nowMs())));
+    this.#timer = setTimeout(fire, Math.min(delayMsMax, Math.max(1, Math.ceil(at * beatMs - this.#nowMs()))));
     this.#hold();
   }
 
