@@ -4,6 +4,7 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { layoutOf, type Layout } from '../state/layout/layout.ts';
 import type { OpeningMessage, Request } from '../link/link.ts';
@@ -35,9 +36,13 @@ export async function signForWorker(
   const leaves = leafCertificatesOf(layoutOf({ ...config, machines }));
   const { signCertificate } = await import('../../base/crypto/certificate.ts');
   const ca = readPair(pkiDir, 'ca');
+  // a worker whose clock is behind would otherwise find its new certificates not valid yet, and ask again at once
+  const { clockMs } = opening;
+  const asked = typeof clockMs === 'number' ? { fromMs: Math.max(0, clockMs), toMs: 0 } : undefined;
   const sign = ({ name, publicKey }: SigningRequest): Promise<string> => {
     if (!Object.hasOwn(leaves, name)) throw new UserError(`${from.name} has no certificate ${name}`);
-    return signCertificate(ca, leaves[name]!.subject, config.tls.certificateDays, Buffer.from(publicKey, 'base64'));
+    const key = Buffer.from(publicKey, 'base64');
+    return signCertificate(ca, leaves[name]!.subject, config.tls.certificateDays, key, asked);
   };
   return Promise.all(checked(isSigningRequests, opening['wishes']).map(async (wish) => sign(wish)));
 }
@@ -54,7 +59,7 @@ export async function renewWorkerCertificates(
     name,
     publicKey: publicKey.export({ type: 'spki', format: 'der' }).toString('base64'),
   }));
-  const certificates = await ask({ service: 'sign', wishes });
+  const certificates = await ask({ service: 'sign', wishes, clockMs: machineTimeMs(systemClock) });
   for (const [i, { name, privateKey }] of pairs.entries()) {
     const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
     await writePair(layout.pkiDir, name, { key, cert: certificates[i] ?? '' }, true);
