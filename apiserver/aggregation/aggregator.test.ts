@@ -1,11 +1,13 @@
 import { once } from 'node:events';
+import { createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import t, { type Test } from 'tap';
 import type { APIService } from '../../api/types/apiregistration-v1.ts';
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { Egress } from '../egress/egress.ts';
@@ -13,9 +15,32 @@ import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { parseRequestInfo } from '../request/request-info.ts';
 import { EtcdError } from '../storage/etcd-client.ts';
-import { Aggregator } from './aggregator.ts';
+import { Aggregator, type AggregatorOptions } from './aggregator.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
+
+function startAggregator(
+  services: AggregatorOptions['services'],
+  store: Partial<InternalObjectStore>,
+  clock = systemClock,
+): Aggregator {
+  const local: never[] = [];
+  const aggregator = new Aggregator({
+    services,
+    endpointChanges: () => 0,
+    store: store as InternalObjectStore,
+    egress: new Egress(),
+    remove: async () => {},
+    identity: undefined,
+    forwardsRedirects: false,
+    local: () => local,
+    isLocalKnown: async () => true,
+    clock,
+    log: silentLog,
+  });
+  aggregator.start();
+  return aggregator;
+}
 
 /** Starts an aggregator with one extension API server. For the group `stuck.example.com`, store calls fail. */
 async function start(t: Test, ...groups: string[]) {
@@ -35,20 +60,7 @@ async function start(t: Test, ...groups: string[]) {
       if (name === 'v1.stuck.example.com') throw new EtcdError('no-space', 'database space exceeded');
     },
   };
-  const aggregator = new Aggregator({
-    services,
-    endpointChanges: () => 0,
-    store: store as InternalObjectStore,
-    egress: new Egress(),
-    remove: async () => {},
-    identity: undefined,
-    forwardsRedirects: false,
-    local: () => [],
-    isLocalKnown: async () => true,
-    clock: systemClock,
-    log: silentLog,
-  });
-  aggregator.start();
+  const aggregator = startAggregator(services, store);
   t.teardown(() => aggregator.stop().finally(() => server.close().closeAllConnections()));
   return {
     aggregator,
@@ -83,4 +95,50 @@ void t.test('deleted APIServices leave no connections behind', async (t) => {
   deleteAll();
   await eventually('all connections are closed', async () => (await connections()) === 0);
   t.strictSame(discovered(), []);
+});
+
+/** Runs an aggregator for 100 s of its clock against a server without TLS. Returns the statuses that it writes. */
+async function writesWhileFailing(t: Test, afterWrite: (services: { changes: number }) => void): Promise<string[]> {
+  const server = createPlainServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const service = { namespace: 'a', name: 'a', port: (server.address() as AddressInfo).port };
+  const object = {
+    metadata: { name: 'v1.a.example.com' },
+    spec: { group: 'a.example.com', version: 'v1', insecureSkipTLSVerify: true, service },
+    // another replica can reach the server, and always restores this status
+    status: { conditions: [{ type: 'Available', status: 'True' }] },
+  };
+  const services = { changes: 0, all: () => [object as APIService] };
+  const writes: string[] = [];
+  const store: Partial<InternalObjectStore> = {
+    list: async () => [],
+    get: async (_, resource) =>
+      resource === 'services' ? { spec: { type: 'ExternalName', externalName: '127.0.0.1' } } : object,
+    changeStatus: async (_group, _resource, _namespace, _name, change) => {
+      writes.push(JSON.stringify(change(object)['status']));
+      afterWrite(services);
+    },
+  };
+  const clock = new TestClock();
+  const aggregator = startAggregator(services, store, clock);
+  t.teardown(() => aggregator.stop().finally(() => server.close().closeAllConnections()));
+  for (let round = 0; round < 200; round++) {
+    // the aggregator has a timer only between two rounds
+    while (clock.pendingTimers === 0) await sleep(1);
+    clock.advance(500);
+  }
+  return writes;
+}
+
+void t.test('a replica that alone cannot reach a server reports that less and less often', async (t) => {
+  const writes = await writesWhileFailing(t, (services) => services.changes++);
+  t.ok(writes.length > 3 && writes.length < 10, `${writes.length} writes`);
+  t.match(writes[0], /v1: error:.*SSL routines/, "the message lacks OpenSSL's thread ID");
+});
+
+void t.test('checks back off while their result cannot be written', async (t) => {
+  const writes = await writesWhileFailing(t, () => {
+    throw new EtcdError('no-space', 'database space exceeded');
+  });
+  t.ok(writes.length > 10 && writes.length < 20, `${writes.length} attempts`);
 });

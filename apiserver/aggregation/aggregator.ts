@@ -29,6 +29,7 @@ const resource = 'apiservices';
 /** how often to check for changed APIs and endpoints. Remote discovery documents are refetched every `recheckMs` */
 const pollMs = 500;
 const recheckMs = 10_000;
+const reportPauseMsMax = 15 * 60_000;
 const requestTimeoutMs = 5_000;
 const checkedEndpointsMax = 5;
 /** the size limit of a discovery response, enough for thousands of resources */
@@ -37,6 +38,9 @@ const answerBytesMax = 4 * 1024 * 1024;
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 const tooLong = (bytesMax: number): Error => new Error(`the response is longer than ${bytesMax} bytes`);
+
+/** OpenSSL's errors start with a thread ID, which differs between replicas. */
+const withoutThreadId = (message: string): string => message.replaceAll(/\b[\dA-F]{8,16}:(?=error:)/g, '');
 
 export interface AggregatorOptions {
   readonly services: LiveObjects<APIService>;
@@ -74,6 +78,8 @@ export class Aggregator {
   #localKnown: readonly ResourceInfo[] | undefined;
   /** the value of `services.changes` at the last successful `keepLocal` */
   #changesKnown = 0;
+  /** the failure that this server last wrote, by the name of each APIService whose check still fails */
+  readonly #reported = new Map<string, { cause: string; atMs: number; pauseMs: number }>();
   #running: Promise<void> | undefined;
 
   constructor(options: AggregatorOptions) {
@@ -140,18 +146,22 @@ export class Aggregator {
     const report = (error: unknown): void => log.debug({ err: error }, 'could not check the API services');
     let seen = '';
     let checkedMs = -Infinity;
-    const isOld = (): boolean => clock.monotonicMs() - checkedMs >= recheckMs;
+    let failures = 0;
+    const pauseMs = (): number => (failures === 0 ? recheckMs : Math.min(recheckMs, pollMs * 2 ** (failures - 1)));
+    const isOld = (): boolean => clock.monotonicMs() - checkedMs >= pauseMs();
     while (!signal.aborted) {
       const now = changes();
       await this.keepLocal().catch(report);
-      try {
-        if (now !== seen || isOld()) {
+      if (now !== seen || isOld()) {
+        try {
           await this.#checkAll();
-          seen = now;
-          checkedMs = clock.monotonicMs();
+          failures = 0;
+        } catch (error) {
+          report(error);
+          failures++;
         }
-      } catch (error) {
-        report(error);
+        seen = now;
+        checkedMs = clock.monotonicMs();
       }
       await nextRound(pollMs, clock, signal, () => changes() !== seen || local() !== this.#localKnown || isOld());
     }
@@ -191,6 +201,8 @@ export class Aggregator {
   async #checkAll(): Promise<void> {
     const remotes = this.#remotes.all();
     this.#connections.retain(remotes);
+    for (const name of this.#reported.keys())
+      if (!remotes.some((each) => each.name === name)) this.#reported.delete(name);
     const failures: unknown[] = [];
     const found = await Promise.all(
       remotes.map(async (remote) => {
@@ -268,18 +280,26 @@ export class Aggregator {
       // Do not mark the extension API server unavailable just because we are stopping or cannot read our store.
       if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
-      return failed('FailedDiscoveryCheck', messageOf(error instanceof AggregateError ? error.errors[0] : error));
+      const message = messageOf(error instanceof AggregateError ? error.errors[0] : error);
+      return failed('FailedDiscoveryCheck', withoutThreadId(message));
     }
   }
 
-  /** Writes the condition if it has changed. */
-  async #writeCondition({ name }: RemoteService, condition: APIServiceCondition): Promise<void> {
+  /**
+   * Writes the condition if it has changed. A lasting failure is written less and less often, because replicas that get
+   * different results would otherwise overwrite each other without a pause.
+   */
+  async #writeCondition({ name, identity }: RemoteService, condition: APIServiceCondition): Promise<void> {
     const { store, clock } = this.#options;
     const conditionIn = (object: KubeObject | undefined): APIServiceCondition | undefined =>
       conditionOf(object as unknown as APIService | undefined, 'Available');
     const same = (known: APIServiceCondition | undefined): boolean =>
       known?.status === condition.status && known.reason === condition.reason && known.message === condition.message;
-    if (same(conditionIn(await store.get(group, resource, '', name)))) return;
+    const stored = conditionIn(await store.get(group, resource, '', name));
+    const cause = `${condition.reason} ${identity}`;
+    if (stored === undefined || this.#reported.get(name)?.cause !== cause) this.#reported.delete(name);
+    const last = this.#reported.get(name);
+    if (same(stored) || (last && clock.monotonicMs() < last.atMs + last.pauseMs)) return;
     await store.changeStatus(group, resource, '', name, (current) => {
       const known = conditionIn(current);
       if (same(known)) return current;
@@ -289,6 +309,8 @@ export class Aggregator {
       const others = conditions.filter(({ type }) => type !== 'Available');
       return { ...current, status: { conditions: [...others, { ...condition, lastTransitionTime }] } };
     });
+    const pauseMs = Math.min(reportPauseMsMax, last ? 2 * last.pauseMs : pollMs);
+    if (condition.status === 'False') this.#reported.set(name, { cause, atMs: clock.monotonicMs(), pauseMs });
   }
 
   /** Returns the entries of available extension API servers for the OpenAPI v3 index. */
