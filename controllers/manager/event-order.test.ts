@@ -149,6 +149,71 @@ for (const [ref, make, spec] of [
   });
 }
 
+type Started = ReturnType<typeof start>;
+
+/** Acts for `seconds` as a node that refuses all new pods. Returns their number. */
+async function refusePods({ show, pass, written, informers }: Started, seconds: number): Promise<number> {
+  const { lister } = informers.informer(pods);
+  const first = written('create pods').length;
+  let created = first;
+  let deleted = written('delete pods').length;
+  for (let second = 0; second < seconds; second++) {
+    await pass(1000);
+    for (const pod of written('create pods').slice(created) as Pod[]) {
+      show(pods, pod);
+      show(pods, { ...pod, spec: { ...pod.spec, nodeName: 'n' }, status: { phase: 'Failed', reason: 'OutOfcpu' } });
+      created++;
+    }
+    for (const { metadata } of written('delete pods').slice(deleted)) {
+      informers.delete(pods, lister.get(metadata?.name ?? '', 'default')!);
+      deleted++;
+    }
+  }
+  return created - first;
+}
+
+for (const [ref, make] of [
+  [refs.replicaSets, replicaSetController],
+  [refs.statefulSets, statefulSetController],
+] as const) {
+  void t.test(`${ref.resource} back off while their pods are refused, until something changes`, async (t) => {
+    const started = start(t, make);
+    const { show, informers } = started;
+    const set = workload({ replicas: 1 });
+    show(ref, set);
+    t.equal(await refusePods(started, 100), 7, 'the pauses last 1, 2, 4 … seconds');
+    const lastPod = (): Pod => informers.informer(pods).lister.list().at(-1)!;
+    informers.delete(pods, lastPod());
+    t.equal(await refusePods(started, 10), 1, 'a deleted pod is replaced at once');
+    show(ref, { ...set, metadata: { ...set.metadata, generation: 2, resourceVersion: '1000' } });
+    t.ok((await refusePods(started, 60)) > 4, 'a new generation resets the pause');
+    const pod = lastPod();
+    show(pods, { ...pod, status: { phase: 'Running' } });
+    show(pods, pod);
+    t.ok((await refusePods(started, 15)) > 2, 'so does a pod that runs');
+  });
+}
+
+void t.test('a DaemonSet that surges backs off while its new pods are refused', async (t) => {
+  const started = start(t, daemonSetController);
+  const { show, pass, written } = started;
+  show(refs.nodes, { metadata: { name: 'n' } });
+  show(refs.daemonSets, workload(surge));
+  await pass(100);
+  const { metadata, spec } = written('create pods')[0] as Pod;
+  show(pods, {
+    metadata: { ...metadata, labels: { ...labels, 'controller-revision-hash': 'old' } },
+    spec: { ...spec, nodeName: 'n' },
+    status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
+  });
+  await pass(0);
+  const next = written('create pods')[1] as Pod;
+  show(pods, next);
+  show(pods, { ...next, status: { phase: 'Failed', reason: 'OutOfcpu' } });
+  const count = await refusePods(started, 60);
+  t.ok(count > 2 && count < 10, `${count} pods in a minute`);
+});
+
 void t.test('a ReplicaSet replaces a pod that came and went without an event', async (t) => {
   const { show, pass, written } = start(t, replicaSetController);
   show(refs.replicaSets, workload({ replicas: 1 }));

@@ -1,6 +1,7 @@
 import pLimit from 'p-limit';
 import type { LabelMatcher } from '../../api/meta/labels.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { elapsedMs } from '../../base/clock.ts';
 import { isNamespaceTerminating, isNotFound, messageOf } from '../../client/api-errors.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { pods } from '../../client/resources.ts';
@@ -10,6 +11,7 @@ import { claimObjects } from './claim.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { Expectations } from './expectations.ts';
 import { Owners } from './owners.ts';
+import { nextRetry, untilRetryMs, type PodRetry } from './pod-retry.ts';
 import { slowStart } from './slow-start.ts';
 import type { Enqueue, Source } from './watch.ts';
 
@@ -24,9 +26,9 @@ const podsPerMs = 50;
 const sizeDelayMsMax = 100;
 
 /** A node that refuses a pod may refuse its replacement too, so without a delay we would create pods at full speed. */
-const refusedDelayMs = 1000;
 const isRefused = ({ status }: Pod): boolean =>
   status?.phase === 'Failed' && status.reason !== undefined && !status.containerStatuses;
+const isRunning = ({ status }: Pod): boolean => status?.phase === 'Running';
 
 /**
  * The maximum number of concurrent pod writes, across all owners.
@@ -41,6 +43,8 @@ export interface OwnedPodsOptions<O extends KubeObject> {
   readonly matcherOf: (owner: O) => LabelMatcher;
   /** how long to delay an owner's sync after one of its pods changes, to batch changes; default 0 */
   readonly delayMs?: number;
+  /** true if the controller delays the replacement of failed pods itself, so the pause after a refusal need not grow */
+  readonly hasOwnBackoff?: boolean;
   /** added to adopted pods and removed from released ones */
   readonly finalizer?: string;
   /** builds the messages of Events; the default is the ReplicaSet controller's wording */
@@ -66,7 +70,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
   readonly #expectations: Expectations;
   /** the number of pods that the last sync found, by owner */
   readonly #counts = new Map<string, number>();
-  readonly #pausedUntilMs = new Map<string, number>();
+  /** the pause after a node has refused a pod, by owner; it applies to one generation of the owner */
+  readonly #pauses = new Map<string, PodRetry & { readonly generation?: number }>();
   #enqueue: Enqueue = () => {};
 
   constructor(context: ControllerContext, options: OwnedPodsOptions<O>) {
@@ -87,6 +92,14 @@ export class OwnedPods<O extends KubeObject> implements Source {
       const owner = this.ownerOf(pod);
       if (!owner) return;
       this.#expectations.deletionObserved(keyOf(owner), pod.metadata?.uid ?? '');
+      // We delete no pods during a pause. A user who deletes one expects a replacement, so end the pause, but keep
+      // its length for the next one.
+      const pause = this.#options.hasOwnBackoff ? undefined : this.#pauses.get(keyOf(owner));
+      if (pause)
+        this.#pauses.set(keyOf(owner), {
+          ...pause,
+          atMs: Math.min(pause.atMs, elapsedMs(this.#context.clock) - pause.delayMs),
+        });
       wake(owner);
     };
     // A terminating pod counts as deleted, so that its replacement does not wait for the grace period.
@@ -100,8 +113,9 @@ export class OwnedPods<O extends KubeObject> implements Source {
       },
       updated: (before, pod) => {
         if (isLeaving(pod)) return deleted(pod);
-        const owner = isRefused(pod) && !isRefused(before) ? this.ownerOf(pod) : undefined;
-        if (owner) this.#pausedUntilMs.set(keyOf(owner), this.#context.clock.monotonicMs() + refusedDelayMs);
+        const owner = pod.status?.phase === before.status?.phase ? undefined : this.ownerOf(pod);
+        if (owner && (isRunning(pod) || isRunning(before))) this.#pauses.delete(keyOf(owner));
+        if (owner && isRefused(pod)) this.#pause(owner);
         this.#owners.concernedBy(pod, before).forEach(wake);
       },
       deleted,
@@ -112,6 +126,19 @@ export class OwnedPods<O extends KubeObject> implements Source {
     return this.#expectations.takeOverdue();
   }
 
+  #pause(owner: O): void {
+    const nowMs = elapsedMs(this.#context.clock);
+    const last = this.#options.hasOwnBackoff ? undefined : this.#pauseOf(owner);
+    // pods that are refused together count as one failure
+    if (untilRetryMs(last, nowMs) > 0) return;
+    this.#pauses.set(keyOf(owner), { generation: owner.metadata?.generation, ...nextRetry(last, nowMs) });
+  }
+
+  #pauseOf(owner: O): PodRetry | undefined {
+    const pause = this.#pauses.get(keyOf(owner));
+    return pause?.generation === owner.metadata?.generation ? pause : undefined;
+  }
+
   #delayMsOf(key: string): number {
     const sizeMs = Math.min(sizeDelayMsMax, Math.floor((this.#counts.get(key) ?? 0) / podsPerMs));
     return Math.max(sizeMs, this.#options.delayMs ?? 0);
@@ -119,10 +146,11 @@ export class OwnedPods<O extends KubeObject> implements Source {
 
   /**
    * False while the cache does not show our last creations and deletions. A sync now would repeat them.
-   * Also false shortly after a node has refused a pod. In both cases the owner is enqueued again.
+   * Also false for a while after a node has refused a pod. In both cases the owner is enqueued again.
    */
-  mayManage(key: string): boolean {
-    const pauseMs = (this.#pausedUntilMs.get(key) ?? 0) - this.#context.clock.monotonicMs();
+  mayManage(owner: O): boolean {
+    const key = keyOf(owner);
+    const pauseMs = untilRetryMs(this.#pauseOf(owner), elapsedMs(this.#context.clock));
     if (pauseMs > 0) this.#enqueue(key, pauseMs);
     return pauseMs <= 0 && this.#expectations.satisfied(key);
   }
@@ -135,7 +163,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
   forget(key: string): void {
     this.#expectations.forget(key);
     this.#counts.delete(key);
-    this.#pausedUntilMs.delete(key);
+    this.#pauses.delete(key);
   }
 
   ownerOf(pod: Pod): O | undefined {

@@ -11,6 +11,7 @@ import { keyOf, type Lister, type ResourceClient } from '../../../client/types.t
 import type { Requeue } from '../../../client/work-queue.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { OwnedPods } from '../owned-pods.ts';
+import { nextRetry, untilRetryMs, type PodRetry } from '../pod-retry.ts';
 import { untilAvailableMs } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 import { RevisionHistory, revisionLabel } from '../revision-history.ts';
@@ -21,14 +22,6 @@ import { daemonPod, nodeOf } from './daemon-pod.ts';
 import { daemonSetStatus, planDaemons, type DaemonPlan, type DaemonView } from './plan.ts';
 
 const podsPerSyncMax = 250;
-/** The first delay before a failed daemon pod is replaced. It doubles with each failure on the same node. */
-const retryBaseMs = 1000;
-const retryMaxMs = 15 * 60_000;
-
-interface Retry {
-  readonly delayMs: number;
-  readonly atMs: number;
-}
 
 const matcherOf = ({ spec }: DaemonSet): LabelMatcher => matcherOfSelector(spec?.selector);
 
@@ -61,7 +54,7 @@ class Daemons {
   readonly #history: RevisionHistory<DaemonSet>;
   readonly #written = new WrittenVersions();
   /** the backoff for failed pods, keyed by DaemonSet and then by node */
-  readonly #retries = new Map<string, Map<string, Retry>>();
+  readonly #retries = new Map<string, Map<string, PodRetry>>();
 
   constructor(context: ControllerContext) {
     const { client, clock, informers } = context;
@@ -70,7 +63,7 @@ class Daemons {
     this.#setClient = client.resource(daemonSets);
     this.#recorder = context.recorder('daemonset-controller');
     this.#history = new RevisionHistory(context, daemonSets);
-    this.owned = new OwnedPods(context, { ref: daemonSets, recorder: this.#recorder, matcherOf });
+    this.owned = new OwnedPods(context, { ref: daemonSets, recorder: this.#recorder, matcherOf, hasOwnBackoff: true });
   }
 
   forget(key: string): void {
@@ -87,7 +80,7 @@ class Daemons {
     if (set.status?.observedGeneration !== set.metadata?.generation) this.#retries.delete(key);
     const retries = this.#retries.get(key);
     for (const node of retries?.keys() ?? []) if (this.#nodes.get(node) === undefined) retries?.delete(node);
-    const mayManage = this.owned.mayManage(key);
+    const mayManage = this.owned.mayManage(set);
     const pods = await this.owned.claim(set);
     const revisions = await this.#history.list(set, matcherOf(set));
     const { revision, collisionCount } = await this.#history.ofTemplate(set, revisions);
@@ -119,12 +112,12 @@ class Daemons {
   /** Returns the remaining delay before a finished pod is replaced. Each time it returns 0, the next delay grows. */
   #untilRetryMs(set: DaemonSet, pod: Pod, nowMs: number): number {
     const node = nodeOf(pod) ?? '';
-    const retries = this.#retries.get(keyOf(set)) ?? new Map<string, Retry>();
+    const retries = this.#retries.get(keyOf(set)) ?? new Map<string, PodRetry>();
     this.#retries.set(keyOf(set), retries);
     const last = retries.get(node);
-    if (last && nowMs < last.atMs + last.delayMs) return last.atMs + last.delayMs - nowMs;
-    const isRecent = last !== undefined && nowMs < last.atMs + 2 * retryMaxMs;
-    retries.set(node, { delayMs: isRecent ? Math.min(retryMaxMs, 2 * last.delayMs) : retryBaseMs, atMs: nowMs });
+    const waitMs = untilRetryMs(last, nowMs);
+    if (waitMs > 0) return waitMs;
+    retries.set(node, nextRetry(last, nowMs));
     const [type, reason, state] =
       pod.status?.phase === 'Failed'
         ? (['Warning', 'FailedDaemonPod', 'failed'] as const)

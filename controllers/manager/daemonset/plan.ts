@@ -134,7 +134,10 @@ function planReplacement(view: DaemonView, perNode: readonly Place[], downMax: n
  */
 function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);
-  const outdated = perNode.filter(({ old, current, mayRun }) => mayRun && old.length > 0 && current.length === 0);
+  // as in `planDaemons`, a finished pod delays its replacement
+  const outdated = perNode.filter(
+    ({ pods, old, current, mayRun }) => mayRun && old.length > 0 && current.length === 0 && !pods.some(isPodFinished),
+  );
   const surging = perNode.filter(
     ({ mayRun, old, current }) => mayRun && old.length > 0 && current.length > 0 && !current.some(isUp),
   );

@@ -75,6 +75,7 @@ class JobRuns {
       recorder: this.#recorder,
       matcherOf: (job) => matcherOfSelector(job.spec?.selector),
       delayMs: batchMs,
+      hasOwnBackoff: true,
       finalizer: trackingFinalizer,
     });
   }
@@ -99,7 +100,7 @@ class JobRuns {
     // Wait until the cache shows our last status write. A stale status does not count some finished pods, so we would
     // create replacements for them.
     if (this.#written.isStale(job)) return undefined;
-    const mayManage = this.owned.mayManage(key);
+    const mayManage = this.owned.mayManage(job);
     const claimed = await this.owned.claim(job);
     const released = new Set(
       claimed

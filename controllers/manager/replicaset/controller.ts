@@ -65,7 +65,7 @@ class Replicas {
   }
 
   async sync(set: ReplicaOwner, key: string, correct: CorrectTime): Promise<Requeue> {
-    const mayManage = this.#owned.mayManage(key);
+    const mayManage = this.#owned.mayManage(set);
     let active = await this.#owned.claim(set, (pod) => isPodActive(pod) && !this.#owned.isDeleted(key, pod));
     let deleted: readonly Pod[] = [];
     let failure: SyncFailure | undefined;

@@ -50,7 +50,7 @@ export function statefulSetController(context: ControllerContext): Controller {
         wakes: usersOf,
       }),
     ],
-    reconcile: (set, key, _, correct) => members.sync(set, key, correct),
+    reconcile: (set, _key, _signal, correct) => members.sync(set, correct),
     forget: (key) => members.forget(key),
   });
 }
@@ -88,9 +88,9 @@ class Members {
     this.#written.forget(key);
   }
 
-  async sync(set: StatefulSet, key: string, correct: CorrectTime): Promise<Requeue> {
+  async sync(set: StatefulSet, correct: CorrectTime): Promise<Requeue> {
     if (this.#written.isStale(set)) return undefined;
-    const mayManage = this.owned.mayManage(key);
+    const mayManage = this.owned.mayManage(set);
     const pods = await this.owned.claim(set, (pod) => ordinalOf(set, pod) !== undefined);
     const revisions = await this.#history.list(set, matcherOfSelector(set.spec?.selector));
     const { revision, collisionCount } = await this.#history.ofTemplate(set, revisions);
