@@ -162,6 +162,7 @@ export class RevisionWriter {
 
   async #noteFailure(deployment: Deployment, message: string): Promise<void> {
     if (!hasProgressDeadline(deployment)) return;
+    if (conditionOf(deployment, 'Progressing')?.reason === reasons.createFailed) return;
     const condition = { type: 'Progressing', status: 'False', reason: reasons.createFailed, message };
     // Ignore a failed status update, because the caller throws the error of the ReplicaSet's creation anyway.
     await this.setCondition(deployment, condition).catch(() => undefined);

@@ -16,7 +16,7 @@ import { reconciler } from '../reconciler.ts';
 import { sameStatus } from '../same-status.ts';
 import { watch } from '../watch.ts';
 import { OwnerScales } from './owner-scales.ts';
-import { failedStatus, needsScales, planBudget, type BudgetView } from './plan.ts';
+import { failedStatus, hasFailed, needsScales, planBudget, type BudgetView } from './plan.ts';
 import { staleConditionController } from './stale-conditions.ts';
 
 export const disruptionController = (context: ControllerContext): Controller =>
@@ -35,6 +35,9 @@ function budgetController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'disruption',
     for: podDisruptionBudgets,
+    // A failed sync is retried with backoff. Its report must not trigger a sync, because the error's text may vary.
+    when: (budget, before) =>
+      !hasFailed(before) || !hasFailed(budget) || budget.metadata?.generation !== before?.metadata?.generation,
     watches: [
       watch(pods, {
         wakes: (pod, before = pod) =>

@@ -1,4 +1,4 @@
-import { isReady, setCondition } from '../../../api/meta/conditions.ts';
+import { conditionOf, isReady, setCondition } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
 import { asStored, type CorrectTime } from '../../../base/time/stored-times.ts';
@@ -9,6 +9,9 @@ import type { OwnerScale } from './owner-scales.ts';
 /** An entry of `disruptedPods` expires if its evicted pod is not deleted within this time. */
 const evictionMs = 2 * 60_000;
 const disruptionAllowed = 'DisruptionAllowed';
+
+export const hasFailed = (budget: PodDisruptionBudget | undefined): boolean =>
+  conditionOf(budget, disruptionAllowed)?.reason === 'SyncFailed';
 
 export interface BudgetView {
   readonly budget: PodDisruptionBudget;

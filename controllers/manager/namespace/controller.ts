@@ -10,6 +10,7 @@ import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { reconciler } from '../reconciler.ts';
+import { changed } from '../watch.ts';
 import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
@@ -51,6 +52,8 @@ export function namespaceController(context: ControllerContext): Controller {
     name: 'namespace',
     for: namespaces,
     only: isLeaving,
+    // Each check schedules the next one. Our own conditions must not trigger a check, because an error's text may vary.
+    when: changed((namespace) => [namespace.metadata?.uid, isLeaving(namespace)]),
     async reconcile(_, name, signal) {
       // Read the namespace from the API server. The cache may still show a deleted namespace after its name was reused,
       // and we would then empty the new one.
