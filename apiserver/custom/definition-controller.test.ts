@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { Test } from 'tap';
+import { sleep } from '../../base/clock.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { AdmissionChain } from '../objects/admission-chain.ts';
@@ -81,6 +82,25 @@ void t.test('a constantly updated definition is deleted', async (t) => {
     },
   );
   await t.resolves(remove());
+});
+
+void t.test('a clean-up that waits for a finalizer backs off, and deletes each object once', async (t) => {
+  const { admin, path } = await withDefinition(t);
+  const objects = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+  const metadata = { name: 'held', finalizers: ['example.com/hold'] };
+  await admin.request('POST', objects, { body: { apiVersion: 'stable.example.com/v1', kind: 'CronTab', metadata } });
+  const { prototype } = InternalObjectStore;
+  const removals = t.capture(prototype, 'remove', Reflect.get(prototype, 'remove'));
+  const lists = t.capture(prototype, 'listNow', Reflect.get(prototype, 'listNow'));
+  await admin.request('DELETE', path);
+  // Each round lists twice. The pause after the fourth round lasts 4 s, because the first one changes the definition.
+  await eventually('four rounds have run', () => lists.calls.length >= 8);
+  await sleep(1500);
+  t.equal(lists.calls.length, 8);
+  t.equal(removals.calls.length, 1);
+  const body = { metadata: { finalizers: null } };
+  await admin.request('PATCH', `${objects}/held`, { body, contentType: 'application/merge-patch+json' });
+  await eventually('the definition is gone', async () => (await admin.request('GET', path)).status === 404);
 });
 
 void t.test('an object is refused if its definition is deleted during admission', async (t) => {

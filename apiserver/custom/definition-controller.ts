@@ -27,8 +27,10 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 const group = 'apiextensions.k8s.io';
 const resource = 'customresourcedefinitions';
 const readyPollMs = 1_000;
-/** the delay after a failure, and while the objects of a deleted definition wait for finalizers */
+/** the first delay after a failure, and while the objects of a deleted definition wait for finalizers */
 const retryMs = 1_000;
+const retryMsMax = 60_000;
+const backoffMs = (attempts: number): number => Math.min(retryMsMax, retryMs * 2 ** (attempts - 1));
 /** the limit of concurrent deletes */
 const parallelDeletes = 8;
 const parallelCleanups = 5;
@@ -40,6 +42,9 @@ export interface DefinitionControllerOptions {
   readonly clock: Clock;
   readonly log: Log;
 }
+
+const pluralOf = ({ spec, status }: CustomResourceDefinition): string =>
+  status?.acceptedNames?.plural ?? spec.names.plural;
 
 const othersOfGroup = (
   definition: CustomResourceDefinition,
@@ -56,6 +61,8 @@ export class DefinitionController {
   readonly #abort = new AbortController();
   /** the clean-ups of deleted definitions that are under way, by uid */
   readonly #cleanups = new Map<string, Promise<void>>();
+  /** the number of clean-ups and failed updates of each definition since it last changed */
+  readonly #attempts = new WeakMap<CustomResourceDefinition, number>();
   readonly #limit = pLimit(parallelCleanups);
   #running: Promise<void> | undefined;
   #wake: () => void = () => {};
@@ -115,17 +122,25 @@ export class DefinitionController {
       try {
         await this.#sync(definition, all, gatePass);
       } catch (error) {
-        if (this.#report(definition, error)) again = retryMs;
+        const attempts = this.#countAttempt(definition);
+        if (this.#report(definition, error, attempts)) again = Math.min(again ?? Infinity, backoffMs(attempts));
       }
     }
     return again;
   }
 
-  /** Logs an error. Returns false instead if the error only means that the definition has changed or is gone. */
-  #report({ metadata }: CustomResourceDefinition, error: unknown): boolean {
+  #countAttempt(definition: CustomResourceDefinition): number {
+    const attempts = (this.#attempts.get(definition) ?? 0) + 1;
+    this.#attempts.set(definition, attempts);
+    return attempts;
+  }
+
+  /** Logs an error, less and less often. Returns false if it only means that the definition has changed or is gone. */
+  #report({ metadata }: CustomResourceDefinition, error: unknown, attempts: number): boolean {
     if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return false;
     const text = 'could not update the status of a custom resource definition; trying again';
-    this.#options.log.warn({ name: metadata?.name, err: error }, text);
+    const level = Number.isInteger(Math.log2(attempts)) ? 'warn' : 'debug';
+    this.#options.log[level]({ name: metadata?.name, err: error }, text);
     return true;
   }
 
@@ -134,15 +149,26 @@ export class DefinitionController {
     const { uid = '', finalizers } = definition.metadata ?? {};
     if (this.#cleanups.has(uid) || !finalizers?.includes(cleanupFinalizer)) return;
     const { signal } = this.#abort;
+    const attempts = this.#countAttempt(definition);
     const cleanUp = async (): Promise<void> => {
+      const hadInstances = await this.#mayHaveInstances(definition);
       await this.#limit(() => (signal.aborted ? undefined : this.#finalize(definition, now, gatePass))).catch(
-        (error: unknown) => this.#report(definition, error),
+        (error: unknown) => this.#report(definition, error, attempts),
       );
-      await sleep(retryMs, this.#options.clock, signal).catch(() => {});
+      for (let leftMs = backoffMs(attempts); leftMs > 0 && !signal.aborted; leftMs -= retryMs) {
+        await sleep(retryMs, this.#options.clock, signal).catch(() => {});
+        if (hadInstances && !(await this.#mayHaveInstances(definition))) break;
+      }
       this.#cleanups.delete(uid);
       this.#wake();
     };
     this.#cleanups.set(uid, cleanUp());
+  }
+
+  /** Asks only the cache, which costs the store nothing. */
+  async #mayHaveInstances(definition: CustomResourceDefinition): Promise<boolean> {
+    const cached = await this.#options.objects.list(definition.spec.group, pluralOf(definition)).catch(() => undefined);
+    return cached?.length !== 0;
   }
 
   async #sync(
@@ -221,12 +247,15 @@ export class DefinitionController {
   }
 
   /** Deletes the objects of a definition. Returns the number of remaining ones, which wait for finalizers. */
-  async #deleteInstances({ spec, status }: CustomResourceDefinition, gatePass: GatePass): Promise<number> {
+  async #deleteInstances(definition: CustomResourceDefinition, gatePass: GatePass): Promise<number> {
     const { objects } = this.#options;
-    const plural = status?.acceptedNames?.plural ?? spec.names.plural;
+    const { spec } = definition;
+    const plural = pluralOf(definition);
     // Skip a definition with the group and plural of a built-in resource, or we would delete the built-in objects.
     if (entryOfGroup(spec.group, plural) !== undefined) return 0;
-    const left = [...(await objects.listNow(spec.group, plural))];
+    const left = (await objects.listNow(spec.group, plural)).filter(
+      ({ metadata }) => !(metadata?.deletionTimestamp && metadata.finalizers?.length),
+    );
     const worker = async (): Promise<void> => {
       for (let object = left.shift(); object !== undefined; object = left.shift()) {
         try {
