@@ -30,6 +30,10 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   const refusal = { code: 8, details: 'etcdserver: mvcc: database space exceeded' };
   await t.rejects(put('k'), refusal);
   t.equal(await alarms(client), 1);
+  const raftIndex = async () => (await client.call<{ raftIndex: number }>('Maintenance/Status', {})).raftIndex;
+  const before = await raftIndex();
+  for (let i = 0; i < 20; i++) await put('k').catch(() => {});
+  t.ok((await raftIndex()) - before < 10, 'the alarm is not proposed for each refused write');
   await t.rejects(client.call('KV/Put', { key: bytes('small'), value: bytes('1') }), refusal, 'even a small put');
   await t.rejects(client.call('Lease/LeaseGrant', { TTL: 100 }), refusal);
   const status = await client.call<{ errors: string[] }>('Maintenance/Status', {});

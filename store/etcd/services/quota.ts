@@ -26,6 +26,8 @@ export function ensureSpace(context: MemberContext, bytes: number): Promise<neve
 }
 
 async function refuse(context: MemberContext): Promise<never> {
+  const { alarms } = context.stateMachine.state;
+  if (context.space.raisedHere && alarms.has(`${context.node.id}/${alarmKind.noSpace}`)) throw etcdError('no-space');
   const { quotaBackendBytes } = context.limits;
   context.log.warn(
     { quotaBackendBytes, sizeBytes: context.stateMachine.state.mvcc.sizeBytes },
