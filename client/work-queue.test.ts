@@ -1,5 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock } from '../base/clock.ts';
+import { silentLog, type Log } from '../base/log.ts';
 import { eventually } from '../testing/eventually.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -64,6 +65,21 @@ void t.test('work queue retries a failed key with backoff, and resets the backof
   await eventually('success', () => runs === 4 && queue.isIdle);
   test.equal(queue.failuresOf('a'), 0);
   test.strictSame(retried, ['q', 'q', 'q']);
+  await queue.stop();
+});
+
+void t.test('work queue warns less and less often about a key that keeps failing', async (test) => {
+  const warned: number[] = [];
+  const warn = ({ failures }: { failures: number }) => void warned.push(failures);
+  const log: Log = { ...silentLog, warn, child: () => log };
+  const queue = new WorkQueue({ name: 'q', maxDelayMs: 0, log });
+  let runs = 0;
+  queue.start(async () => {
+    if (++runs < 4000) throw new Error('not yet');
+  });
+  queue.add('a');
+  await eventually('success', () => queue.isIdle);
+  test.strictSame(warned, [4, 8, 16, 32, 64, 128, 256, 512, 1024, 2048, 3072]);
   await queue.stop();
 });
 

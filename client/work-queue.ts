@@ -12,6 +12,10 @@ const maxDelayMsDefault = 60_000;
 /** The longest timer delay, as setTimeout overflows at about 25 days. Processing a key early is harmless. */
 const timerMsMax = 24 * 3600 * 1000;
 
+/** Picks the repeated failures to warn about: the 1st, 2nd, 4th, 8th … 1,024th, and then every 1,024th. */
+export const isWarningDue = (failures: number): boolean =>
+  Number.isInteger(Math.log2(failures)) || failures % 1024 === 0;
+
 /** Hooks for metrics; each is called synchronously. */
 export interface WorkQueueMetrics {
   added?(queue: string, depth: number): void;
@@ -182,11 +186,9 @@ export class WorkQueue {
     } catch (error) {
       if (!this.#abort.signal.aborted) {
         // Conflicts are normal, because caches lag behind. Warn only about repeated failures.
-        const level = isConflict(error) || this.failuresOf(key) < 3 ? 'debug' : 'warn';
-        this.#log[level](
-          { key, error: messageOf(error), failures: this.failuresOf(key) + 1 },
-          'sync failed; retrying with backoff',
-        );
+        const failures = this.failuresOf(key) + 1;
+        const level = !isConflict(error) && failures > 3 && isWarningDue(failures) ? 'warn' : 'debug';
+        this.#log[level]({ key, error: messageOf(error), failures }, 'sync failed; retrying with backoff');
         this.addRateLimited(key);
       }
     } finally {

@@ -1,7 +1,8 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { bindCompleted, selectedNode } from '../../api/volumes/binding.ts';
-import { sleep, systemClock } from '../../base/clock.ts';
+import { sleep, systemClock, type Clock } from '../../base/clock.ts';
+import { silentLog, type Log } from '../../base/log.ts';
 import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-store.ts';
@@ -84,6 +85,24 @@ void t.test('a failed binding sets PodScheduled to False and clears the nominate
     { type: 'PodScheduled', status: 'False', reason: 'SchedulerError', message: 'binding rejected: denied' },
   ]);
   t.equal(get('a').status?.nominatedNodeName, undefined);
+});
+
+void t.test('a binding that keeps failing is logged less and less often', async (t) => {
+  let warnings = 0;
+  const log: Log = { ...silentLog, warn: () => void warnings++, child: () => log };
+  // the scheduler's time passes a hundred times faster
+  const clock: Clock = {
+    ...systemClock,
+    monotonicMs: () => 100 * systemClock.monotonicMs(),
+    after: (delayMs, action) => systemClock.after(delayMs / 100, action),
+  };
+  const { create, isBound, server } = await cluster(t, ['n1'], { log, clock });
+  let refusals = 7;
+  server.intercept = (_, path) =>
+    path.endsWith('/binding') && refusals-- > 0 ? new FakeStatus(403, 'Forbidden', 'denied') : undefined;
+  create('a', '1');
+  await eventually('the pod is bound', () => isBound('a'));
+  t.equal(warnings, 3);
 });
 
 void t.test('when a binding fails permanently, pods that need the freed resources are tried again', async (t) => {

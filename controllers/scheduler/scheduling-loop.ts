@@ -200,9 +200,10 @@ export class SchedulingLoop {
   }
 
   async #decisionFailed(pod: Pod, error: unknown): Promise<void> {
-    const { queue, clock, log } = this.#options;
+    const { queue, clock, log, waiting } = this.#options;
     const message = messageOf(error);
-    log.error({ pod: keyOf(pod), error: message }, 'could not schedule the pod because of an error; trying again');
+    const level = waiting.countFailure(pod) ? 'error' : 'debug';
+    log[level]({ pod: keyOf(pod), error: message }, 'could not schedule the pod because of an error; trying again');
     await this.#reports.report(pod, 'SchedulerError', message);
     queue.retry(pod.metadata?.uid ?? '', clock.monotonicMs());
     this.#wake();
@@ -293,7 +294,7 @@ export class SchedulingLoop {
     preemption?: Preemption,
     free?: () => Promise<void>,
   ): Promise<void> {
-    const { queue, clock, log, preemptor } = this.#options;
+    const { queue, clock, log, preemptor, waiting } = this.#options;
     log.debug({ pod: keyOf(pod), message }, 'unschedulable');
     await this.#reports.report(pod, 'Unschedulable', message);
     if (preemption ?? free) {
@@ -301,7 +302,8 @@ export class SchedulingLoop {
         await free?.();
         if (preemption) await preemptor.execute(pod, preemption);
       } catch (error) {
-        log.warn({ pod: keyOf(pod), error: messageOf(error) }, 'could not make room for the pod; trying again');
+        const level = waiting.countFailure(pod) ? 'warn' : 'debug';
+        log[level]({ pod: keyOf(pod), error: messageOf(error) }, 'could not make room for the pod; trying again');
         queue.retry(pod.metadata?.uid ?? '', clock.monotonicMs());
         this.#wake();
         return;

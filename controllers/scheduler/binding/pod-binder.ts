@@ -165,7 +165,11 @@ export class PodBinder {
     const { waiting, reports, log, onRetry } = this.#options;
     const uid = pod.metadata?.uid ?? '';
     if (!isBound && waiting.has(pod) && !this.#stopped.signal.aborted) {
-      log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
+      const level = waiting.countFailure(pod) ? 'warn' : 'debug';
+      log[level](
+        { pod: keyOf(pod), node, error: messageOf(error) },
+        'could not bind the pod to its node; trying again',
+      );
       // report before the pod can be tried again, so that the condition cannot overwrite that of a later binding
       await reports.report(pod, 'SchedulerError', `binding rejected: ${messageOf(error)}`);
     }

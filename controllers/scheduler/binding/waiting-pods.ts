@@ -2,6 +2,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Lister } from '../../../client/types.ts';
+import { isWarningDue } from '../../../client/work-queue.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import { groupKeyOf, isGroupReady } from '../cache/pod-groups.ts';
 import { changesDecision, type RequeueOptions, type SchedulingQueue } from '../scheduling-queue.ts';
@@ -18,6 +19,8 @@ export class WaitingPods {
   readonly #options: WaitingPodsOptions;
   /** group key → pod uid → waiting pod, in the order of arrival; includes pods that are being bound */
   readonly #members = new Map<string, Map<string, Pod>>();
+  /** the number of errors of each waiting pod, by uid */
+  readonly #failures = new Map<string, number>();
 
   constructor(options: WaitingPodsOptions) {
     this.#options = options;
@@ -43,8 +46,17 @@ export class WaitingPods {
     return key === undefined ? this.#options.queue.has(uid) : this.#members.get(key)?.has(uid) === true;
   }
 
+  /** Counts an error of the pod. Returns true if the error should be logged, which happens less and less often. */
+  countFailure(pod: Pod): boolean {
+    const uid = pod.metadata?.uid ?? '';
+    const failures = (this.#failures.get(uid) ?? 0) + 1;
+    if (this.has(pod)) this.#failures.set(uid, failures);
+    return isWarningDue(failures);
+  }
+
   remove(pod: Pod): void {
     const uid = pod.metadata?.uid ?? '';
+    this.#failures.delete(uid);
     const key = groupKeyOf(pod);
     if (key === undefined) {
       this.#options.queue.remove(uid);
