@@ -1,5 +1,6 @@
 import { systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
+import { isWarningDue } from '../base/is-warning-due.ts';
 import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;
@@ -11,10 +12,6 @@ const baseDelayMsDefault = 5;
 const maxDelayMsDefault = 60_000;
 /** The longest timer delay, as setTimeout overflows at about 25 days. Processing a key early is harmless. */
 const timerMsMax = 24 * 3600 * 1000;
-
-/** Picks the repeated failures to warn about: the 1st, 2nd, 4th, 8th … 1,024th, and then every 1,024th. */
-export const isWarningDue = (failures: number): boolean =>
-  Number.isInteger(Math.log2(failures)) || failures % 1024 === 0;
 
 /** Hooks for metrics; each is called synchronously. */
 export interface WorkQueueMetrics {

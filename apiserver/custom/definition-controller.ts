@@ -7,6 +7,7 @@ import pLimit from 'p-limit';
 import { conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { isWarningDue } from '../../base/is-warning-due.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { approvalCondition } from '../../api/crd/approval.ts';
 import {
@@ -139,7 +140,7 @@ export class DefinitionController {
   #report({ metadata }: CustomResourceDefinition, error: unknown, attempts: number): boolean {
     if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return false;
     const text = 'could not update the status of a custom resource definition; trying again';
-    const level = Number.isInteger(Math.log2(attempts)) ? 'warn' : 'debug';
+    const level = isWarningDue(attempts) ? 'warn' : 'debug';
     this.#options.log[level]({ name: metadata?.name, err: error }, text);
     return true;
   }

@@ -24,6 +24,8 @@ const orphans = 'orphans';
  */
 const podsPerMs = 50;
 const sizeDelayMsMax = 100;
+/** The longest pause after a refused pod. It is the same as for a container that keeps crashing. */
+const pauseMsMax = 5 * 60_000;
 
 /** A node that refuses a pod may refuse its replacement too, so without a delay we would create pods at full speed. */
 const isRefused = ({ status }: Pod): boolean =>
@@ -131,7 +133,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
     const last = this.#options.hasOwnBackoff ? undefined : this.#pauseOf(owner);
     // pods that are refused together count as one failure
     if (untilRetryMs(last, nowMs) > 0) return;
-    this.#pauses.set(keyOf(owner), { generation: owner.metadata?.generation, ...nextRetry(last, nowMs) });
+    this.#pauses.set(keyOf(owner), { generation: owner.metadata?.generation, ...nextRetry(last, nowMs, pauseMsMax) });
   }
 
   #pauseOf(owner: O): PodRetry | undefined {

@@ -22,6 +22,8 @@ import { daemonPod, nodeOf } from './daemon-pod.ts';
 import { daemonSetStatus, planDaemons, type DaemonPlan, type DaemonView } from './plan.ts';
 
 const podsPerSyncMax = 250;
+/** The longest delay before a failed daemon pod is replaced, as in Kubernetes. */
+const retryMaxMs = 15 * 60_000;
 
 const matcherOf = ({ spec }: DaemonSet): LabelMatcher => matcherOfSelector(spec?.selector);
 
@@ -117,7 +119,7 @@ class Daemons {
     const last = retries.get(node);
     const waitMs = untilRetryMs(last, nowMs);
     if (waitMs > 0) return waitMs;
-    retries.set(node, nextRetry(last, nowMs));
+    retries.set(node, nextRetry(last, nowMs, retryMaxMs));
     const [type, reason, state] =
       pod.status?.phase === 'Failed'
         ? (['Warning', 'FailedDaemonPod', 'failed'] as const)

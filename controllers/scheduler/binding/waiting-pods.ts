@@ -1,8 +1,8 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { isWarningDue } from '../../../base/is-warning-due.ts';
 import type { Lister } from '../../../client/types.ts';
-import { isWarningDue } from '../../../client/work-queue.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import { groupKeyOf, isGroupReady } from '../cache/pod-groups.ts';
 import { changesDecision, type RequeueOptions, type SchedulingQueue } from '../scheduling-queue.ts';
