@@ -127,6 +127,20 @@ void t.test('a port that cannot be opened is replaced by a higher one, and an ev
   ]);
 });
 
+void t.test('a new leader never gives up a moved port on localhost, where another Service could take it', async (t) => {
+  const balancer = fakeBalancer(['80']);
+  const web = service('web', [{ port: 80 }]);
+  await start(balancer).balancers.ensure(web, []);
+  const held = new Set<boolean>();
+  const openPorts = (onLost: () => void) => {
+    const opener = balancer.openPorts(onLost);
+    const note = () => held.add(balancer.listening().includes('localhost:8080'));
+    return { ...opener, ask: (ports: readonly HostPort[], owner: string) => opener.ask(ports, owner).finally(note) };
+  };
+  await start({ ...balancer, openPorts }).balancers.ensure(web, []);
+  t.strictSame([...held], [true]);
+});
+
 void t.test('ports reopen after a balancer restart, and an address from another provider is kept', async (t) => {
   const balancer = fakeBalancer();
   const { balancers } = start(balancer);

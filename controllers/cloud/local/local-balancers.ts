@@ -104,12 +104,15 @@ export class LocalBalancers implements LoadBalancers {
         const list = Object.entries(codes).map(([port, code]) => `port ${port}: ${whyText(code)}`);
         throw new Error(`no port could be opened at ${address} (${list.join('; ')})`);
       }
-      refused = await this.#listen(keyOf(service), open);
+      const ports = open.map(({ listen }) => listen);
+      refused = (await this.#opener?.ask(ports, keyOf(service))) ?? {};
       for (const { of, listen } of open) {
         const code = refused[portId(listen)];
         if (code !== undefined) codes[of.port] ??= code;
       }
     } while (Object.keys(refused).length > 0);
+    // change the ports on localhost only now, because another Service could take one that an attempt above gave up
+    await this.#listen(keyOf(service), open);
     for (const { of, listen } of open) {
       if (of.port === listen.port) continue;
       const why = whyText(codes[of.port]);
@@ -123,9 +126,9 @@ export class LocalBalancers implements LoadBalancers {
    * Opens the ports at the Service's address.
    * Also opens each one on localhost if it is free, for programs that expect the Service on localhost.
    */
-  async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
+  async #listen(key: string, open: readonly OpenPort[]): Promise<void> {
     const opener = this.#opener;
-    if (opener === undefined) return {};
+    if (opener === undefined) return;
     const ports = open.map(({ listen }) => listen);
     const refused = await opener.ask(ports, key);
     const more = ports.filter((port) => refused[portId(port)] === undefined && !isNodePort(port.port));
@@ -142,7 +145,6 @@ export class LocalBalancers implements LoadBalancers {
         key,
         systemClock.every(localhostRetryMs, () => void askAtLocalhost().catch(() => {})),
       );
-    return refused;
   }
 
   /** Requests all ports again after the balancer has restarted, because a new balancer has no open ports. */
