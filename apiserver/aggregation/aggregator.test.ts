@@ -42,7 +42,7 @@ function startAggregator(
   return aggregator;
 }
 
-/** Starts an aggregator with one extension API server. For the group `stuck.example.com`, store calls fail. */
+/** Starts an aggregator with one extension API server. Store calls fail for `stuck.…` and hang for `slow.…`. */
 async function start(t: Test, ...groups: string[]) {
   const server = createServer(await (await TestCa.make()).issue('CN=a'), (_, response) => void response.end('{}'));
   server.keepAliveTimeout = 600_000;
@@ -53,15 +53,18 @@ async function start(t: Test, ...groups: string[]) {
     spec: { group, version: 'v1', insecureSkipTLSVerify: true, service: { namespace: 'a', name: 'a', port } },
   })) as APIService[];
   const services = { changes: 0, all: () => objects };
+  const ended = new AbortController();
   const store: Partial<InternalObjectStore> = {
     list: async () => (groups.includes('stuck.example.com') ? Promise.reject(new Error('not filled yet')) : []),
     get: async () => ({ spec: { type: 'ExternalName', externalName: '127.0.0.1' } }),
     changeStatus: async (_group, _resource, _namespace, name) => {
       if (name === 'v1.stuck.example.com') throw new EtcdError('no-space', 'database space exceeded');
+      if (name === 'v1.slow.example.com') await once(ended.signal, 'abort');
     },
   };
   const aggregator = startAggregator(services, store);
   t.teardown(() => aggregator.stop().finally(() => server.close().closeAllConnections()));
+  t.teardown(() => ended.abort());
   return {
     aggregator,
     discovered: (): string[] => aggregator.discovered([]).map(({ group }) => group),
@@ -83,9 +86,11 @@ void t.test('a request goes to the API that its decoded path names', async (t) =
 });
 
 void t.test('a failure to maintain some APIServices does not hide the others', async (t) => {
-  const { discovered } = await start(t, 'stuck.example.com', 'a.example.com');
-  await eventually('an API is discovered', () => discovered().length > 0);
-  t.strictSame(discovered(), ['a.example.com']);
+  for (const other of ['stuck.example.com', 'slow.example.com']) {
+    const { discovered } = await start(t, other, 'a.example.com');
+    await eventually('an API is discovered', () => discovered().length > 0);
+    t.strictSame(discovered(), ['a.example.com']);
+  }
 });
 
 void t.test('deleted APIServices leave no connections behind', async (t) => {

@@ -204,19 +204,24 @@ export class Aggregator {
     for (const name of this.#reported.keys())
       if (!remotes.some((each) => each.name === name)) this.#reported.delete(name);
     const failures: unknown[] = [];
-    const found = await Promise.all(
-      remotes.map(async (remote) => {
+    const found = remotes.map(({ group, version }) =>
+      this.#served.filter((info) => info.group === group && info.version === version),
+    );
+    await Promise.all(
+      remotes.map(async (remote, i) => {
         const { condition, resources = [] } = await this.#check(remote);
         try {
           await this.#writeCondition(remote, condition);
+          found[i] = [...resources];
         } catch (error) {
           failures.push(error);
-          if (!remote.available) return []; // the proxy still refuses requests for these resources
+          found[i] = remote.available ? [...resources] : []; // otherwise the proxy still refuses requests for them
         }
-        return resources;
+        // update discovery now, because another server's check may take until its timeout
+        if (JSON.stringify(found.flat()) !== JSON.stringify(this.#served)) this.#served = found.flat();
       }),
     );
-    if (JSON.stringify(found.flat()) !== JSON.stringify(this.#served)) this.#served = found.flat();
+    if (remotes.length === 0 && this.#served.length > 0) this.#served = [];
     const available = remotes.filter((_, i) => found[i]?.length);
     const urls = await Promise.all(available.map((remote) => this.#documentUrl(remote)));
     this.#documents = new Map(available.map(({ name }, i) => [name, urls[i]]));
