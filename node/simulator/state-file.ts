@@ -3,17 +3,24 @@ import { dirname } from 'node:path';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import type { Clock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
+import { silentLog } from '../../base/log.ts';
+import { PeriodicTask } from '../../base/time/periodic-task.ts';
 
-const writeDelayMs = 50;
+const writeDelayMsMin = 50;
+const writeDelayMsMax = 1000;
+/** The delay is this many times the duration of the last serialization, which limits its share of the CPU time. */
+const writeDelayFactor = 10;
 
 /**
- * A small JSON file that persists in-memory state. Each write replaces the whole file atomically, at most every 50 ms.
+ * A JSON file that persists in-memory state. Each write replaces the whole file atomically. A write follows a change
+ * after 50 ms, or up to a second if the state is large. A killed process loses the changes of that time.
  */
 export class StateFile<T> {
   readonly #path: string;
   readonly #clock: Clock;
   readonly #snapshot: () => T;
-  readonly #failed: (error: unknown) => void;
+  readonly #writes: PeriodicTask;
+  #delayMs = writeDelayMsMin;
   #cancel: (() => void) | undefined;
   #writing: Promise<void> = Promise.resolve();
 
@@ -21,7 +28,8 @@ export class StateFile<T> {
     this.#path = path;
     this.#clock = clock;
     this.#snapshot = snapshot;
-    this.#failed = failed;
+    const options = { clock, log: silentLog, periodMs: undefined, what: 'write the state' };
+    this.#writes = new PeriodicTask(options, () => this.#replace().catch(failed));
   }
 
   /** Returns undefined if there is no file. If it is not JSON, the error names the file. */
@@ -40,34 +48,27 @@ export class StateFile<T> {
   }
 
   changed(): void {
-    this.#cancel ??= this.#clock.after(writeDelayMs, () => {
-      this.#cancel = undefined;
-      void this.#write();
-    });
+    this.#cancel ??= this.#clock.after(this.#delayMs, () => this.#write());
   }
 
   /** Writes pending changes at once, and waits for all writes. */
   async flush(): Promise<void> {
-    if (this.#cancel !== undefined) {
-      this.#cancel();
-      this.#cancel = undefined;
-      void this.#write();
-    }
+    if (this.#cancel !== undefined) this.#write();
     await this.#writing;
   }
 
-  #write(): Promise<void> {
-    this.#writing = this.#replace(this.#writing);
-    return this.#writing;
+  #write(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#writing = this.#writes.now();
   }
 
-  async #replace(previous: Promise<void>): Promise<void> {
-    await previous;
-    try {
-      await mkdir(dirname(this.#path), { recursive: true });
-      await writeWhole(this.#path, JSON.stringify(this.#snapshot()), { isDurable: false });
-    } catch (error) {
-      this.#failed(error);
-    }
+  async #replace(): Promise<void> {
+    await mkdir(dirname(this.#path), { recursive: true });
+    const startMs = this.#clock.monotonicMs();
+    const text = JSON.stringify(this.#snapshot());
+    const delayMs = (this.#clock.monotonicMs() - startMs) * writeDelayFactor;
+    this.#delayMs = Math.min(Math.max(delayMs, writeDelayMsMin), writeDelayMsMax);
+    await writeWhole(this.#path, text, { isDurable: false });
   }
 }
