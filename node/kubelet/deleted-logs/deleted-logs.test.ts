@@ -76,3 +76,17 @@ void t.test('DeletedLogs finishes the work of a killed kubelet', async (t) => {
   t.strictSame((await logs.list())[0]?.containers, ['app']);
   t.strictSame(await readdir(join(dir, 'pods')), []);
 });
+
+void t.test('DeletedLogs merges the prunes that wait', async (t) => {
+  const logs = new DeletedLogs(t.testdir(), systemClock);
+  const reads = t.capture(promises, 'readdir', promises.readdir);
+  syncBuiltinESMExports();
+  for (let i = 0; i < 20; i++) {
+    logs.start();
+    await Promise.resolve();
+  }
+  await logs.stop();
+  reads.restore();
+  syncBuiltinESMExports();
+  t.equal(reads().length, 2);
+});

@@ -4,7 +4,9 @@ import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
 import { readNamesOrEmpty } from '../../../base/system/read-or-empty.ts';
+import { PeriodicTask } from '../../../base/time/periodic-task.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { folderUsage } from '../stats/folder-usage.ts';
 import { keptMs, planRetention, type KeptLogs } from './plan-retention.ts';
@@ -33,6 +35,7 @@ export class DeletedLogs {
   /** each folder's size and deletion time, cached so that pruning need not measure all folders again */
   #kept = new Map<string, KeptLogs>();
   readonly #times: StoredTimes;
+  readonly #prunes: PeriodicTask;
   #cancel: (() => void) | undefined;
   #pruning: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -41,6 +44,8 @@ export class DeletedLogs {
     this.#root = root;
     this.#clock = clock;
     this.#times = new StoredTimes(clock);
+    const options = { clock, log: silentLog, periodMs: undefined, what: 'remove old logs' };
+    this.#prunes = new PeriodicTask(options, () => this.#removeOld());
   }
 
   /** Removes logs that expired while no kubelet ran. */
@@ -98,7 +103,7 @@ export class DeletedLogs {
   }
 
   #prune(): void {
-    this.#pruning = this.#pruning.then(() => this.#removeOld()).catch(() => {});
+    this.#pruning = this.#prunes.now();
   }
 
   /** Removes old logs, and runs again when the next ones expire. */
