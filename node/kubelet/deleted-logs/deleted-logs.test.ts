@@ -1,4 +1,4 @@
-import { promises } from 'node:fs';
+import fs, { promises } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -89,4 +89,21 @@ void t.test('DeletedLogs merges the prunes that wait', async (t) => {
   reads.restore();
   syncBuiltinESMExports();
   t.equal(reads().length, 2);
+});
+
+void t.test('DeletedLogs.pathsOf reads the facts of only one pod, and none outside its folder', async (t) => {
+  const folderOf = (uid: string) => ({
+    'pod.json': JSON.stringify({ metadata: { uid }, containers: ['app'] }),
+    app: { '0.log': 'x' },
+  });
+  const deleted = { u1: folderOf('u1'), u2: folderOf('u2') };
+  const dir = t.testdir({ deleted, other: folderOf('../other'), ...folderOf('..') });
+  const logs = new DeletedLogs(join(dir, 'deleted'), systemClock);
+  const reads = t.capture(fs, 'readFileSync', fs.readFileSync);
+  syncBuiltinESMExports();
+  const paths = await Promise.all(['u1', '..', '../other', '.', ''].map((uid) => logs.pathsOf(uid, 'app')));
+  reads.restore();
+  syncBuiltinESMExports();
+  t.strictSame(paths, [[join(dir, 'deleted/u1/app/0.log')], [], [], [], []]);
+  t.equal(reads().length, 1);
 });

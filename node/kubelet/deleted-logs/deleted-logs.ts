@@ -91,8 +91,9 @@ export class DeletedLogs {
 
   /** Returns the paths of a container's log files, one per run, the oldest first. */
   async pathsOf(uid: string, container: string): Promise<string[]> {
-    const pod = (await this.list()).find((each) => each.metadata.uid === uid);
-    if (pod === undefined || !pod.containers.includes(container)) return [];
+    // both names come from a request, and must not lead out of the pod's folder
+    const pod = /^(?!\.\.?$)[^/\\]+$/.test(uid) ? this.#read(uid) : undefined;
+    if (pod?.metadata.uid !== uid || !pod.containers.includes(container)) return [];
     const folder = join(this.#root, uid, container);
     const runs = (await readdir(folder)).flatMap((file) => /^(\d+)\.log$/.exec(file)?.[1] ?? []);
     return runs.sort((a, b) => Number(a) - Number(b)).map((run) => join(folder, `${run}.log`));
