@@ -1,7 +1,10 @@
 import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { Labels } from '../../api/meta/labels.ts';
+import { isPodFinished } from '../../api/pods/pod-phase.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { briefOf, type Brief } from '../model/brief.ts';
+import { jobKind } from '../model/causes/cluster-view.ts';
 import { needsCheck } from '../model/causes/object-causes.ts';
 import { isIntended } from '../model/changes.ts';
 import { differencesOf } from '../model/differences.ts';
@@ -47,7 +50,9 @@ export interface Recorded {
   version: string;
   brief: Brief;
   needsCheck: boolean;
-  /** set only for pods, so that a selector can be matched without unpacking the pod */
+  /** true for a pod that has succeeded or failed */
+  isFinished: boolean;
+  /** the labels of a pod or of a Job's pod template, so that a selector can be matched without unpacking the object */
   labels: Labels | undefined;
   /** the newest version, or the last one before the deletion */
   newest: Packed | PackedTogether;
@@ -272,12 +277,16 @@ export class ClusterRecord {
     return recorded;
   }
 
-  #summaryOf(kind: string, object: AnyObject): Pick<Recorded, 'brief' | 'needsCheck' | 'labels'> {
+  #summaryOf(kind: string, object: AnyObject): Pick<Recorded, 'brief' | 'needsCheck' | 'isFinished' | 'labels'> {
     this.#versions.set(kind, this.versionOf(kind) + 1);
-    const labels = kind === 'pods' ? object.metadata?.labels : undefined;
+    const pod = (kind === 'pods' ? object : kind === jobKind ? object.spec?.['template'] : undefined) as
+      | Pod
+      | undefined;
+    const labels = pod?.metadata?.labels;
+    const isFinished = pod !== undefined && isPodFinished(pod);
     // reuse the previous labels object if it is equal. That saves memory, because a workload's pods are listed together
     if (!deepEqual(labels, this.#lastLabels)) this.#lastLabels = labels;
-    return { brief: briefOf(object), needsCheck: needsCheck(object), labels: this.#lastLabels };
+    return { brief: briefOf(object), needsCheck: needsCheck(object), isFinished, labels: this.#lastLabels };
   }
 
   #register(recorded: Recorded): void {

@@ -10,9 +10,7 @@ function existsAt({ createdMs, isDeleted, lastChange }: Recorded, atMs: number):
 
 /** Returns the objects of a kind at `atMs`, which is Infinity for the present. `namespace` is '' for all. */
 export function objectsAt(record: ClusterRecord, kind: string, namespace: string, atMs: number): Recorded[] {
-  return [...record.names.ofKind(kind)]
-    .flat()
-    .filter((each) => (namespace === '' || each.link.namespace === namespace) && existsAt(each, atMs));
+  return [...record.names.ofKind(kind, namespace)].flat().filter((each) => existsAt(each, atMs));
 }
 
 /** Returns the object that had this name at `atMs`. */

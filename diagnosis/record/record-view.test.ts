@@ -1,5 +1,7 @@
 import t from 'tap';
+import { everything } from '../../api/meta/labels.ts';
 import { ProblemFinder } from '../problem-finder.ts';
+import { nowMs, objectOf, problemsIn, recordOf } from '../testing/problems-in.ts';
 import { ClusterRecord } from './cluster-record.ts';
 import { RecordView } from './record-view.ts';
 
@@ -29,4 +31,61 @@ void t.test('the diagnosis of many deleted claims reads each pod once', async (t
   const { problems } = await new ProblemFinder(record, () => true).find('', Date.now());
   t.match(problems.map(({ cause }) => cause.why).join('\n'), /mount it: db-\d+\.$/m);
   t.equal(reads().filter(({ args }) => args[0] === 'pods').length, count);
+});
+
+const many = <T>(make: (i: number) => T): T[] => Array.from({ length: 50 }, (_, i) => make(i));
+const serviceOf = (app: string, namespace = 'shop') =>
+  objectOf('v1/Service', app, { metadata: { namespace }, spec: { selector: { app } } });
+const podOf = (app: string, phase: string, namespace = 'shop') =>
+  objectOf('v1/Pod', app, { metadata: { namespace, labels: { app }, resourceVersion: phase }, status: { phase } });
+
+for (const [name, namespaceOf] of [
+  ['their own namespace', () => 'shop'],
+  ['other namespaces', (i: number) => `n${i}`],
+] as const) {
+  void t.test(`Services do not each scan the finished pods of ${name}`, async (t) => {
+    const record = recordOf([
+      ...many((i) => podOf(`done-${i}`, 'Succeeded')),
+      ...many((i) => [serviceOf(`web-${i}`, namespaceOf(i)), podOf(`web-${i}`, 'Running', namespaceOf(i))]).flat(),
+    ]);
+    const finished = record.objects.get('Pod/done-0')!;
+    let reads = 0;
+    for (const [field, value] of Object.entries(finished) as [string, unknown][]) {
+      const get = (): unknown => {
+        reads++;
+        return value;
+      };
+      Object.defineProperty(finished, field, { get });
+    }
+    await new ProblemFinder(record, () => true).find('', nowMs);
+    t.ok(reads < 30, `${reads} reads`);
+  });
+}
+
+void t.test('RecordView.pods omits a pod once it has finished, but not in the past', async (t) => {
+  const record = recordOf([podOf('web', 'Running')]);
+  const view = new RecordView(record, () => true, nowMs);
+  t.equal(view.pods('shop', everything).length, 1);
+  record.put('pods', podOf('web', 'Succeeded'), Date.now() + 1000);
+  record.put('pods', podOf('new', 'Running'), Date.now() + 1000);
+  const namesIn = (each: RecordView) => each.pods('shop', everything).map(({ metadata }) => metadata?.name);
+  t.strictSame(namesIn(view), ['new']);
+  t.strictSame(namesIn(new RecordView(record, () => true, nowMs, Date.now())), ['web']);
+});
+
+void t.test('the diagnosis of a Service without pods unpacks only a Job that it selects', async (t) => {
+  const jobs = many((i) =>
+    objectOf('batch/v1/Job', `job-${i}`, {
+      spec: { template: { metadata: { labels: { app: `app-${i % 2}` } } } },
+      status: { conditions: [{ type: 'Complete', status: 'True' }] },
+    }),
+  );
+  // oxlint-disable-next-line unbound-method -- `capture` passes `this` on
+  const reads = t.capture(RecordView.prototype, 'get', RecordView.prototype.get);
+  const problems = await problemsIn([...jobs, serviceOf('app-1'), serviceOf('other')]);
+  t.strictSame(
+    problems.flatMap(({ broken }) => broken.map(({ name }) => name)),
+    ['other'],
+  );
+  t.equal(reads().filter(({ args }) => args[0] === 'jobs.batch').length, 1);
 });

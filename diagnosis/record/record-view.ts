@@ -4,9 +4,9 @@ import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { addToGroup } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
-import { listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
+import { jobKind, listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
-import { byLink, type ObjectLink } from '../model/object.ts';
+import { byLink, type AnyObject, type ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 import { namedAt, objectsAt } from './past.ts';
 
@@ -67,7 +67,12 @@ export class RecordView implements ClusterView {
 
   pods(namespace: string, selector: LabelMatcher): Pod[] {
     const seen = new Set<string>();
-    const selected = this.#ofKind('pods', namespace).filter(({ labels }) => selector.matches(labels));
+    const candidates = this.#cached('pods', `active in ${namespace}`, () =>
+      this.#ofKind('pods', namespace).filter(
+        ({ isFinished, lastChange }) => !isFinished || (lastChange?.atMs ?? 0) > this.#atMs,
+      ),
+    );
+    const selected = candidates.filter(({ labels }) => selector.matches(labels));
     return selected.sort(byLink).flatMap((recorded) => {
       const { link, owners, brief, lastChange } = recorded;
       const isAsNow = (lastChange?.atMs ?? 0) <= this.#atMs;
@@ -79,15 +84,19 @@ export class RecordView implements ClusterView {
     });
   }
 
+  firstJob(namespace: string, selector: LabelMatcher): AnyObject | undefined {
+    const jobs = this.#cached(jobKind, `in ${namespace}`, () => this.#ofKind(jobKind, namespace).sort(byLink));
+    const link = jobs.find(({ labels }) => selector.matches(labels))?.link;
+    return link && this.get(jobKind, link.namespace, link.name);
+  }
+
   usersOf(claim: WithMetadata): readonly string[] {
-    this.read.add('pods');
-    const key = `claim users in ${namespaceOf(claim)} ${this.#record.versionOf('pods')}`;
-    let users = this.#unpacked.get(key) as Map<string, string[]> | undefined;
-    if (users === undefined) {
-      this.#unpacked.set(key, (users = new Map()));
+    const users = this.#cached('pods', `claim users in ${namespaceOf(claim)}`, () => {
+      const found = new Map<string, string[]>();
       for (const pod of listOf<Pod>(this, 'pods', namespaceOf(claim)))
-        if (pod.spec?.nodeName) for (const name of claimNamesOf(pod)) addToGroup(users, name, this.rootOf(pod).name);
-    }
+        if (pod.spec?.nodeName) for (const name of claimNamesOf(pod)) addToGroup(found, name, this.rootOf(pod).name);
+      return found;
+    });
     return users.get(nameOf(claim)) ?? [];
   }
 
@@ -102,6 +111,16 @@ export class RecordView implements ClusterView {
     this.read.add(uid);
     const notes = this.#record.events.about(uid, this.#atMs);
     return container === undefined ? notes : notes.filter((note) => (note.container ?? container) === container);
+  }
+
+  /** Computes a value once for all views that share the cache, and again after an object of `kind` has changed. */
+  #cached<T>(kind: string, what: string, compute: () => T): T {
+    this.read.add(kind);
+    const key = `${kind} ${what}`;
+    const version = this.#record.versionOf(kind);
+    let entry = this.#unpacked.get(key) as { version: number; value: T } | undefined;
+    if (entry?.version !== version) this.#unpacked.set(key, (entry = { version, value: compute() }));
+    return entry.value;
   }
 
   #ofKind(kind: string, namespace: string): Recorded[] {

@@ -25,6 +25,8 @@ export interface ClusterView {
    * as duplicates, and only one of them is returned.
    */
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
+  /** Returns the first Job whose pod template matches the selector. */
+  firstJob(namespace: string, selector: LabelMatcher): AnyObject | undefined;
   /** Returns the names of the workloads whose scheduled pods use a PersistentVolumeClaim. */
   usersOf(claim: WithMetadata): readonly string[];
   /** Returns the object's top-level owner, or the object itself if it has no owner. */
@@ -32,6 +34,8 @@ export interface ClusterView {
   /** Returns an object's events, oldest first. If `container` is given, omits events about other containers. */
   events(object: WithMetadata, container?: string): readonly EventNote[];
 }
+
+export const jobKind = 'jobs.batch';
 
 export const namespaceOf = ({ metadata }: WithMetadata): string => metadata?.namespace ?? '';
 export const nameOf = ({ metadata }: WithMetadata): string => metadata?.name ?? '';

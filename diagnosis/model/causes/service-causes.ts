@@ -10,6 +10,7 @@ import type { AnyObject } from '../object.ts';
 import { bad, guess, lastEvent, note, suspicion, downgradeToNote, warning, type Cause } from './cause.ts';
 import {
   firstCause,
+  jobKind,
   kindIds,
   listOf,
   missingCause,
@@ -24,7 +25,7 @@ import { probedPort } from './probe-causes.ts';
 import { containersIn, servicesIn, settingsOf } from './spec-references.ts';
 
 export const sliceKind = 'endpointslices.discovery.k8s.io';
-const workloadKinds = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'];
+const workloadKinds = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', jobKind, 'cronjobs.batch'];
 
 /** Describes the labels of the pods that a selector was probably meant to match. */
 export function nearMiss(selector: LabelMatcher, namespace: string, cluster: ClusterView): string {
@@ -62,10 +63,12 @@ function otherIdleWorkloads(selector: LabelMatcher, namespace: string, cluster: 
     .filter((each) => each.spec?.['replicas'] === 0 && (matches(each) || owners.has(uidOf(each))));
 }
 
-/** Returns the workloads whose pod template matches the selector. */
+/** Returns the workloads whose pod template matches the selector, with at most one Job: they pile up. */
 export function workloadsOf(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
   const workloads = workloadKinds
-    .flatMap((kind) => listOf(cluster, kind, namespace))
+    .flatMap((kind) =>
+      kind === jobKind ? (cluster.firstJob(namespace, selector) ?? []) : listOf(cluster, kind, namespace),
+    )
     .filter((workload) => {
       const { spec } = (workload as CronJob).spec?.jobTemplate ?? (workload as Deployment);
       return selector.matches(spec?.template?.metadata?.labels);
