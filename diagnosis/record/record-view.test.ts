@@ -3,6 +3,7 @@ import { everything } from '../../api/meta/labels.ts';
 import { ProblemFinder } from '../problem-finder.ts';
 import { nowMs, objectOf, problemsIn, recordOf } from '../testing/problems-in.ts';
 import { ClusterRecord } from './cluster-record.ts';
+import { NameIndex } from './name-index.ts';
 import { RecordView } from './record-view.ts';
 
 void t.test('the diagnosis of many deleted claims reads each pod once', async (t) => {
@@ -88,4 +89,20 @@ void t.test('the diagnosis of a Service without pods unpacks only a Job that it 
     ['other'],
   );
   t.equal(reads().filter(({ args }) => args[0] === 'jobs.batch').length, 1);
+});
+
+void t.test('the diagnosis of many broken references lists all namespaces once', async (t) => {
+  const objects = many((i) => {
+    const metadata = (kind: string) => ({ namespace: `n${i}`, uid: `${kind}/${i}` });
+    const roleRef = { kind: 'Role', name: `role-${i + 1}` };
+    return [
+      objectOf('rbac.authorization.k8s.io/v1/Role', `role-${i}`, { metadata: metadata('Role') }),
+      objectOf('rbac.authorization.k8s.io/v1/RoleBinding', 'b', { metadata: metadata('RoleBinding'), roleRef }),
+    ];
+  });
+  // oxlint-disable-next-line unbound-method -- `capture` passes `this` on
+  const lists = t.capture(NameIndex.prototype, 'ofKind', NameIndex.prototype.ofKind);
+  const problems = await problemsIn(objects.flat());
+  t.match(problems.map(({ cause }) => cause.why).join('\n'), /no Role role-7\. There is one in the namespace n7\./);
+  t.equal(lists().filter(({ args }) => !args[1]).length, 1);
 });

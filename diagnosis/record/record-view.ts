@@ -2,7 +2,7 @@ import type { LabelMatcher } from '../../api/meta/labels.ts';
 import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { addToGroup } from '../../base/grouped.ts';
+import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
 import { jobKind, listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
@@ -88,6 +88,10 @@ export class RecordView implements ClusterView {
     const jobs = this.#cached(jobKind, `in ${namespace}`, () => this.#ofKind(jobKind, namespace).sort(byLink));
     const link = jobs.find(({ labels }) => selector.matches(labels))?.link;
     return link && this.get(jobKind, link.namespace, link.name);
+  }
+
+  namesakes(kind: string, name: string): readonly ObjectLink[] {
+    return this.#cached(kind, 'by name', () => grouped(this.links(kind, ''), (link) => link.name)).get(name) ?? [];
   }
 
   usersOf(claim: WithMetadata): readonly string[] {

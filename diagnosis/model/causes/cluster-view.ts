@@ -27,6 +27,8 @@ export interface ClusterView {
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
   /** Returns the first Job whose pod template matches the selector. */
   firstJob(namespace: string, selector: LabelMatcher): AnyObject | undefined;
+  /** Returns the objects of a kind that have this name, in the order of their namespaces. */
+  namesakes(kind: string, name: string): readonly ObjectLink[];
   /** Returns the names of the workloads whose scheduled pods use a PersistentVolumeClaim. */
   usersOf(claim: WithMetadata): readonly string[];
   /** Returns the object's top-level owner, or the object itself if it has no owner. */
@@ -114,9 +116,11 @@ export interface Reference {
  * kind, the names that exist.
  */
 function alternativeTo({ kind, namespace, name }: Reference, cluster: ClusterView): string {
-  const all = cluster.links(kindIds[kind], '');
-  const here = all.filter((link) => link.namespace === namespace).map((link) => link.name);
-  const elsewhere = all.find((link) => link.name === name && link.namespace !== namespace);
+  const here = cluster
+    .links(kindIds[kind], namespace)
+    .filter((link) => link.namespace === namespace)
+    .map((link) => link.name);
+  const elsewhere = cluster.namesakes(kindIds[kind], name).find((link) => link.namespace !== namespace);
   const similar = closest(name, here);
   if (elsewhere !== undefined) return ` There is one in the namespace ${elsewhere.namespace}.`;
   if (similar !== undefined && similar !== name) return ` Did you mean ${similar}?`;
