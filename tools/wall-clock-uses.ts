@@ -107,9 +107,10 @@ const corrected = [
 /** These files align periodic work across processes. A clock jump delays that work by about one period at most. */
 const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
 
-/** These files may add a duration to the wall clock, because they compute a date for other code or another process. */
+/** These files may add a duration to the wall clock, to get a date for a schedule, other code or another process. */
 const makeDates = [
   'base/time/wall-clock-shift.ts',
+  'cli/backup/backup-schedule.ts',
   'cluster/machines/',
   'store/etcd/auth/jwt-tokens.ts',
   'wire/grpc/tls-files.ts',
