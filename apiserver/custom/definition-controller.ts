@@ -151,25 +151,21 @@ export class DefinitionController {
     if (this.#cleanups.has(uid) || !finalizers?.includes(cleanupFinalizer)) return;
     const { signal } = this.#abort;
     const attempts = this.#countAttempt(definition);
+    const isEmpty = (): boolean =>
+      this.#options.objects.hasNoCustomObjects(definition.spec.group, pluralOf(definition));
     const cleanUp = async (): Promise<void> => {
-      const hadInstances = await this.#mayHaveInstances(definition);
+      const hadInstances = !isEmpty();
       await this.#limit(() => (signal.aborted ? undefined : this.#finalize(definition, now, gatePass))).catch(
         (error: unknown) => this.#report(definition, error, attempts),
       );
       for (let leftMs = backoffMs(attempts); leftMs > 0 && !signal.aborted; leftMs -= retryMs) {
         await sleep(retryMs, this.#options.clock, signal).catch(() => {});
-        if (hadInstances && !(await this.#mayHaveInstances(definition))) break;
+        if (hadInstances && isEmpty()) break;
       }
       this.#cleanups.delete(uid);
       this.#wake();
     };
     this.#cleanups.set(uid, cleanUp());
-  }
-
-  /** Asks only the cache, which costs the store nothing. */
-  async #mayHaveInstances(definition: CustomResourceDefinition): Promise<boolean> {
-    const cached = await this.#options.objects.list(definition.spec.group, pluralOf(definition)).catch(() => undefined);
-    return cached?.length !== 0;
   }
 
   async #sync(
@@ -254,11 +250,11 @@ export class DefinitionController {
     const plural = pluralOf(definition);
     // Skip a definition with the group and plural of a built-in resource, or we would delete the built-in objects.
     if (entryOfGroup(spec.group, plural) !== undefined) return 0;
-    const left = (await objects.listNow(spec.group, plural)).filter(
-      ({ metadata }) => !(metadata?.deletionTimestamp && metadata.finalizers?.length),
-    );
+    const left = [...(await objects.listNow(spec.group, plural))];
     const worker = async (): Promise<void> => {
       for (let object = left.shift(); object !== undefined; object = left.shift()) {
+        const { metadata } = object;
+        if (metadata?.deletionTimestamp && metadata.finalizers?.length) continue;
         try {
           await gatePass(() => objects.remove(spec.group, plural, object));
         } catch (error) {

@@ -79,6 +79,14 @@ export class InternalObjectStore implements ObjectStore {
     return objects;
   }
 
+  /** False if the cache of a custom resource has objects, or is not filled yet. Unlike `list`, this parses nothing. */
+  hasNoCustomObjects(group: string, resource: string): boolean {
+    const entry = this.#find(group, resource);
+    if (entry?.custom === undefined) return true;
+    const { prefix, store } = this.#services().storageOf(entry);
+    return store.cache.ready && store.cache.count(prefix) === 0;
+  }
+
   infoOfKind(group: string, version: string, kind: string): ResourceInfo | undefined {
     return this.#catalog.served.find(
       (info) => info.group === group && info.version === version && info.kind === kind && info.verbs.includes('list'),
