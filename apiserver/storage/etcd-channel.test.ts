@@ -43,5 +43,6 @@ void t.test("a member's denial shows that it is alive, but a proxy's denial lead
     return { isAlive: await new EtcdChannel('a', () => transport).ping(), isLost: failureOf(error) === 'lost' };
   };
   t.strictSame(await judged('etcdserver: permission denied'), { isAlive: true, isLost: false });
-  t.strictSame(await judged('HTTP status 403'), { isAlive: false, isLost: true });
+  for (const text of ['HTTP status 403', 'RBAC: access denied'])
+    t.strictSame(await judged(text), { isAlive: false, isLost: true });
 });

@@ -73,7 +73,8 @@ export function failureOf(error: unknown): Failure {
   const kind = kinds.find(([text]) => text.test(error.message))?.[1];
   if (kind !== undefined) return new EtcdError(kind, error.message, { cause: error });
   if (error.unsent === true || refusals.test(error.message)) return 'refused';
-  // a plain HTTP status comes from a proxy in front of the member, so the other members may still answer
-  if (transient.has(error.code) || error.message.startsWith('HTTP status ')) return 'lost';
+  // `kinds` has a member's own denial. These come from a proxy in front of it, so the other members may still answer
+  const isFromProxy = error.code === grpcCode.permissionDenied || error.message.startsWith('HTTP status ');
+  if (transient.has(error.code) || isFromProxy) return 'lost';
   return new EtcdError('other', error.message, { cause: error });
 }
