@@ -1,4 +1,14 @@
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -100,6 +110,9 @@ void t.test('verify of a cluster rejects data of another cluster or replica, as 
   rmSync(join(other, 'replica-2'), { recursive: true });
   await t.rejects(verify(other), { name: 'UserError', message: /^found 1 problem in/ }, 'a lost replica');
   t.ok(said().some(({ args }) => /damaged.*replica-2: its data is lost/.test(String(args[0]))));
+  symlinkSync(join(folder, 'unmounted'), join(other, 'replica-2'));
+  await t.rejects(verify(other), { name: 'UserError', message: /^found 1 problem in/ }, 'a dangling link');
+  t.ok(said().some(({ args }) => /replica-2 links to .*unmounted, which is missing/.test(String(args[0]))));
   await t.rejects(verify(backup), {
     name: 'UserError',
     message: /is a file, .* `kuorum snapshot status .*backup\.db`$/,

@@ -9,7 +9,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
 import { everStarted, lostReplicas, fenceRefusal, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
-import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
+import { danglingLinkFault, suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from './foreign-data.ts';
 
@@ -18,8 +18,8 @@ interface Target {
   readonly directory: string;
   /** returns why the replica will refuse to start, judging by the report on its data. Undefined if it will start */
   readonly refusal?: (report: VerifyReport) => string | undefined;
-  /** true if the replica has run before, but its Raft log is now missing */
-  readonly isLost?: boolean;
+  /** why the data of a replica that has run before is missing */
+  readonly absence?: string | undefined;
 }
 
 /** Returns why `kuorum up` would refuse the data. Even intact data is refused if it belongs to another replica. */
@@ -42,14 +42,15 @@ function targetsIn(directory: string): Target[] {
     throw new UserError('only the data of a stopped cluster can be verified. Stop it first with `kuorum down`');
   }
   const lost = lostReplicas(layout, everStarted(layout));
+  const lossText = 'its data is lost. Restore it, or run `kuorum up`, which heals the replica or says what to do';
   return layout.replicas
-    .filter((replica) => existsSync(replica.dir) || lost.includes(replica))
-    .map((replica) => ({
+    .map((replica): Target => ({
       name: replica.name,
       directory: replica.dir,
-      isLost: lost.includes(replica),
+      absence: lost.includes(replica) ? lossText : danglingLinkFault(replica.dir),
       refusal: (report) => refusalOf(layout, replica, report),
-    }));
+    }))
+    .filter(({ directory, absence }) => existsSync(directory) || absence !== undefined);
 }
 
 interface Loaded {
@@ -106,9 +107,8 @@ export async function verify(directory: string): Promise<void> {
   const loaded: Loaded[] = [];
   let faults = 0;
   for (const place of targets) {
-    if (place.isLost === true) {
-      const what = 'its data is lost. Restore it, or run `kuorum up`, which heals the replica or says what to do';
-      show(place.name, { lines: [], faults: [{ file: place.directory, what }] });
+    if (place.absence !== undefined) {
+      show(place.name, { lines: [], faults: [{ file: place.directory, what: place.absence }] });
       faults++;
       continue;
     }

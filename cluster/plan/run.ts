@@ -21,6 +21,7 @@ import { StartOutcome } from './start-outcome.ts';
 import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
 import { refuseRoot } from '../state/folders/cluster-owner.ts';
+import { danglingLinkFault, refuse } from '../state/folders/refuse-folder.ts';
 
 const quiet = (): void => {};
 /** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
@@ -82,11 +83,16 @@ export async function performSteps(steps: readonly Step[], run: Run): Promise<vo
 }
 
 /** Observes the store, and returns the steps for a membership change. Changes nothing. */
-export const planMemberRequest = async (
+export async function planMemberRequest(
   layout: Layout,
   request: MemberRequest,
   { changeTable }: RunOptions = {},
-): Promise<Step[]> => planMembers(request, await observeMembers(layout, changeTable));
+): Promise<Step[]> {
+  // a new member could not start in such a folder, and the old one would already be removed
+  for (const { name, dir } of layout.replicas)
+    if ((request.do === 'replace' || request.do === 'add') && request.replica === name) refuse(danglingLinkFault(dir));
+  return planMembers(request, await observeMembers(layout, changeTable));
+}
 
 function leavingFor({ config }: Layout, request: MemberRequest): ReplicaPlace[] {
   const isLeaving = (key: string, { name }: ReplicaPlace): boolean =>
