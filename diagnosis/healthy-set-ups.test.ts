@@ -192,6 +192,16 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ...workload(),
     pod('old', ownedBy('ReplicaSet', 'web'), { podStatus: { phase: 'Failed', reason: 'Terminated' } }),
   ],
+  'a pod that was just refused, of a ReplicaSet that is now scaled to zero': [
+    ...workload({ replicas: 0 }),
+    pod('old', ownedBy('ReplicaSet', 'web'), {
+      podStatus: {
+        phase: 'Failed',
+        reason: 'OutOfcpu',
+        ...conditions('Ready', 'False', { lastTransitionTime: ago(5) }),
+      },
+    }),
+  ],
   'a pod that crashed once, long ago': workload({
     podStatus: { containerStatuses: [{ ...running, restartCount: 1, lastState: ended(1) }] },
   }),

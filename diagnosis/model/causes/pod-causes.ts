@@ -167,12 +167,13 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
 }
 
 /**
- * True for a pod that failed a while ago and whose ReplicaSet is healthy.
+ * True for a failed pod whose ReplicaSet is scaled to zero, or is healthy and had the failure a while ago.
  * Such a pod stays until it is deleted, but is no longer a problem.
  */
 function isReplaced(pod: Pod, cluster: ClusterView): boolean {
   const owner = builtInOwner(pod, 'ReplicaSet');
   const set = owner && cluster.get(kindIds.ReplicaSet, namespaceOf(pod), owner.name);
+  if (set?.spec?.['replicas'] === 0) return true;
   const times = (pod.status?.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime ?? '');
   const failedAt = times.sort().at(-1) || pod.metadata?.creationTimestamp;
   return set !== undefined && briefOf(set).level === 'good' && msSince(failedAt, cluster) > replacedMsMin;
