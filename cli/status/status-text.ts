@@ -45,7 +45,7 @@ function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange)
 function healingLines({ name, healing, change, isRemoved }: ReplicaStatus): string[] {
   if (isRemoved) return [pc.yellow(`  ${name} was removed. To add it again: \`kuorum member add ${name}\``)];
   if (change !== undefined && healing?.state !== 'joining') {
-    const doing = change === 'joins' ? 'joining' : 'leaving';
+    const doing = change === 'joins' ? 'joining, and does not vote until that is done' : 'leaving';
     return [
       pc.yellow(`  ${name} is still ${doing}. If that was interrupted, \`kuorum up\` on its machine finishes it`),
     ];
