@@ -8,6 +8,7 @@ import {
   type OfflineLog,
   checkOfflineLog,
   confStateAt,
+  isBehindSnapshot,
   readOfflineLog,
 } from '../../../raft/runtime/log/offline-log.ts';
 import { checkLogOwner } from '../../../raft/runtime/disk/raft-dir-lock.ts';
@@ -84,7 +85,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
   );
   await checkOfflineLog(raftDir(dataDir), offline, state.appliedIndex, log);
   const { mark, entries, hardState, lastIndex, confState } = offline;
-  if (state.appliedIndex < mark.index && mark.kind !== 'boot') {
+  if (isBehindSnapshot(offline, state.appliedIndex)) {
     const where = `the store holds entries up to ${state.appliedIndex}, the log begins after ${mark.index}`;
     throw new Error(
       `${dataDir} was stopped while it restored a snapshot (${where}): start it once, or use another member`,

@@ -1,6 +1,6 @@
 import { counted } from '../../../base/text/counted.ts';
 import type { Entry } from '../../../raft/core/types.ts';
-import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
+import { isBehindSnapshot, type OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
@@ -114,7 +114,7 @@ export async function compareLogAndStore(
   identity: Identity,
 ): Promise<Comparison> {
   const { appliedIndex } = stored;
-  if (appliedIndex < log.mark.index && log.mark.kind !== 'boot') {
+  if (isBehindSnapshot(log, appliedIndex)) {
     const text = 'the member stopped while it restored a snapshot; its next start finishes the restore';
     return { text, faults: [], compared: false };
   }

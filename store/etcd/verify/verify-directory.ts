@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { counted } from '../../../base/text/counted.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { checkRaft, type RaftReport } from '../../../raft/runtime/log/check-raft.ts';
+import { isBehindSnapshot } from '../../../raft/runtime/log/offline-log.ts';
 import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { decodeImage } from '../../backend/image.ts';
 import type { Identity } from '../state-machine/identity.ts';
@@ -78,7 +79,7 @@ function* crossCheckFaults(directory: string, raft: RaftReport, store: StoreRepo
     yield { file: join(directory, 'raft'), what };
   }
   const inFile = raft.snapshots.some(({ meta }) => meta.index === mark.index);
-  if (state.appliedIndex < mark.index && mark.kind !== 'boot' && !inFile) {
+  if (isBehindSnapshot(log, state.appliedIndex) && !inFile) {
     const what = `entries up to ${state.appliedIndex} are applied, but the log begins after ${mark.index}, and no snapshot file fills the gap`;
     yield { file: join(directory, 'store'), what };
   }
