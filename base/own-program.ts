@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stampOf } from './files/file-stamp.ts';
@@ -30,8 +31,20 @@ export function ownProgram(): OwnProgram {
   return isKuorum ? { file: started, flags } : { file: installed, flags: [] };
 }
 
+const programFiles = [join(root, 'dist', 'kuorum.cjs'), process.execPath];
+
 /** Returns a fingerprint of the installed Kuorum and Node.js. It changes even if the same version is reinstalled. */
-export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
+export const ownBuild = (): string => stampOf(programFiles);
 
 /** Returns the folders that must be visible inside a node, so that it can run Kuorum. */
 export const programFolders = (): string[] => [dirname(process.execPath), root];
+
+/**
+ * Returns a file of Kuorum or Node.js that is missing or different below `otherRoot`, the root folder of another
+ * process. It does not compare inode numbers, because an overlay mount may change them.
+ */
+export const programFileUnseenIn = (otherRoot: string): string | undefined =>
+  programFiles.find((file) => {
+    const [own, seen] = [file, otherRoot + file].map((path) => statSync(path, { throwIfNoEntry: false }));
+    return own?.size !== seen?.size || own?.mtimeMs !== seen?.mtimeMs;
+  });

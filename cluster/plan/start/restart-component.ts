@@ -5,7 +5,7 @@ import { UserError, messageOf } from '../../../base/user-error.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../../state/layout/layout.ts';
-import { programFolders } from '../../../base/own-program.ts';
+import { programFileUnseenIn } from '../../../base/own-program.ts';
 import type { ChangeLease } from '../../members/change-lease.ts';
 import { outageAdvice, restartObstacle } from '../../members/majority.ts';
 import { votersOf } from '../../members/replica-roles.ts';
@@ -67,17 +67,17 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
 
 /**
  * Throws if a running node cannot see this program's files. A node has a private /tmp and /run, in which it sees only
- * those of the host's folders that it needed when it started.
+ * those of the host's folders that it needed when it started. In /opt, it may still see files that were replaced.
  */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
     const { pid } = namespacesOf(layout).initOf(name);
     const root = `/proc/${pid}/root`;
-    const hidden = existsSync(`${root}/proc`) && programFolders().find((folder) => !existsSync(root + folder));
+    const hidden = existsSync(`${root}/proc`) && programFileUnseenIn(root);
     if (!hidden) continue;
     throw new UserError(
-      `Nothing was changed: ${name} cannot see ${hidden}. Install Kuorum and Node.js outside of /tmp and /run, or ` +
-        `run \`kuorum stop ${name}\`, which ends its containers, and start the node after the upgrade`,
+      `Nothing was changed: ${name} cannot see the current ${hidden}. Install Kuorum and Node.js outside of /tmp, /run ` +
+        'and /opt, or run `kuorum down` and `kuorum up`, which restarts all containers',
     );
   }
 }
