@@ -27,6 +27,10 @@ void t.test('an image store pulls images through the balancer, and receives pull
   const store = await ImageStore.open(join(root, 'store'), { pullsThrough: socketIn(runDir, 'images') });
   t.equal((await store.pull(`${registry.host}/app`)).id, digestOf(image.config));
   await t.rejects(store.pull(`${registry.host}/app:2`), { code: 'not-found', message: 'manifest unknown' });
+  const { execPath } = process;
+  process.execPath = join(root, 'removed-node');
+  await t.rejects(store.pull(`${registry.host}/app:2`), { code: 'unavailable', message: /removed-node ENOENT/ });
+  process.execPath = execPath;
   const cut = await ImageStore.open(join(root, 'store'), { pullsThrough: socketIn(runDir, 'none') });
   await t.rejects(cut.pull(`${registry.host}/app:2`), { code: 'unavailable', message: /cannot reach .*balancer/ });
 });

@@ -2,6 +2,7 @@ import { createServer, type Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { spawn } from '../../base/system/spawn.ts';
 import { ownProgram } from '../../base/own-program.ts';
+import type { PullOutcome } from './registry/pull-through.ts';
 
 /** The maximum number of concurrent pulls. Others wait for their turn. */
 const pullsMax = 4;
@@ -20,12 +21,15 @@ export async function servePulls({ runDir }: { runDir: string }): Promise<{ stop
     const { file, flags } = ownProgram();
     const args = [...flags, file, 'image', 'serve-pull'];
     const child = spawn(process.execPath, args, { stdio: [socket, socket, 'inherit'] });
-    child.once('error', () => {}); // the node notices the failure when the connection closes
+    child.once('error', (error) => {
+      const message = `cannot start a pull: ${error.message}. If Node.js was moved, run \`kuorum down\` and \`kuorum up\``;
+      socket.resume().end(`${JSON.stringify({ code: 'unavailable', message } satisfies PullOutcome)}\n`);
+    });
+    child.once('spawn', () => socket.destroy());
     child.once('close', () => {
       running--;
       startNext();
     });
-    socket.destroy();
   };
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     socket.on('error', () => {});
