@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import { restartPolicyOf, isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
@@ -13,7 +14,7 @@ import {
   type Rule,
   missingSourceRule,
 } from './cause.ts';
-import { msSince, namespaceOf, rechecked, type ClusterView } from './cluster-view.ts';
+import { kindIds, msSince, namespaceOf, rechecked, type ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
 import { brokenProbeCause, probeCause, stillStarting } from './probe-causes.ts';
 import { wordsOf } from './spec-references.ts';
@@ -205,6 +206,20 @@ function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer
   return hasNewSandbox && stopCodes.includes(exitCode) && !events.some(isProbeKill);
 }
 
+/**
+ * True if a signal ended a container of a failed pod, and only the next kubelet saw the pod's sandbox end. Such a pod
+ * gets no new sandbox, and so no event of its own.
+ */
+function failedWithNode({ pod, status, cluster }: PodContainer): boolean {
+  const { exitCode, finishedAt } = lastExitOf(status);
+  if (pod.status?.phase !== 'Failed' || (exitCode !== 137 && exitCode !== 143)) return false;
+  const node = cluster.get(kindIds.Node, '', pod.spec?.nodeName ?? '');
+  const seenMs = Date.parse(conditionOf(pod, 'PodReadyToStartContainers')?.lastTransitionTime ?? '');
+  const isStartBetween = ({ reason, lastAt }: EventNote): boolean =>
+    reason === 'Starting' && msBetween(finishedAt, lastAt) > 0 && Date.parse(lastAt) <= seenMs;
+  return node !== undefined && cluster.events(node).some(isStartBetween);
+}
+
 function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
   const { exitCode = 0, reason = '', message = '', startedAt } = lastExitOf(status);
@@ -214,7 +229,7 @@ function lastExitCause(own: PodContainer): Cause {
   const restarts = status.restartCount > 0 ? ` It was restarted ${counted(status.restartCount, 'time')}.` : '';
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
   if (reason === 'OOMKilled') return memoryCause(own, subject, restarts, log);
-  if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
+  if (reason === 'Unknown' || reason === 'ContainerStatusUnknown' || failedWithNode(own)) {
     const why = `${subject} was lost, as happens when its node stops or loses power.`;
     if (restartPolicyOf(container, pod.spec) === 'Never')
       return bad('stopped with its node', why, 'Start it again, unless another pod has replaced it.');
@@ -259,7 +274,9 @@ function runningCause(own: PodContainer): Cause | undefined {
   const log = { container: container.name, previous: false };
   const last = status.lastState?.terminated;
   const events = cluster.events(pod, container.name);
-  if (last !== undefined && last.reason !== 'Unknown') {
+  const isInit = path.includes('init') && !isSidecar(container);
+  // an init container that has succeeded runs again when its pod starts over, as after a restart of its node
+  if (last !== undefined && last.reason !== 'Unknown' && !(isInit && last.exitCode === 0)) {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
     // exit code 0 or 143 (SIGTERM) after 10 s or more suggests that the node was stopped, unless a probe caused a kill
     const seemsStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
@@ -267,7 +284,7 @@ function runningCause(own: PodContainer): Cause | undefined {
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }
-  if (path.includes('init') && !isSidecar(container)) {
+  if (isInit) {
     const command = wordsOf(container).join(' ');
     const why = `It has run for ${ageText(runsMs)}${command && ` (${command.slice(0, 300)})`}. The other containers start when it ends.`;
     const advice = 'Its log may say what it waits for. If it should keep running, give it restartPolicy: Always.';

@@ -57,10 +57,12 @@ const pending = (message: string): Pod => ({
   },
 });
 
-const withInit = (state: object): Pod => ({
+const withInit = (state: object, lastState?: object): Pod => ({
   spec: { containers: [{ name: 'app' }], initContainers: [{ name: 'wait-for-db' }], restartPolicy: 'Always' },
   status: {
-    initContainerStatuses: [{ name: 'wait-for-db', image: '', imageID: '', ready: false, restartCount: 0, state }],
+    initContainerStatuses: [
+      { name: 'wait-for-db', image: '', imageID: '', ready: false, restartCount: 0, state, lastState },
+    ],
   },
 });
 
@@ -289,6 +291,18 @@ const cases: readonly Case[] = [
     what: 'waits for its init container wait-for-db',
   },
   {
+    name: 'an init container that was lost with its node',
+    pod: withInit(ended(137, 'Unknown')),
+    state: waiting('PodInitializing'),
+    what: 'restarts after its node was stopped',
+  },
+  {
+    name: 'a finished init container that runs again after a restart of its node',
+    pod: withInit({ running: { startedAt: ago(2) } }, ended(0, 'Completed')),
+    state: waiting('PodInitializing'),
+    what: 'waits for its init container wait-for-db',
+  },
+  {
     name: 'a crash after a finished init container',
     pod: withInit(ended(0)),
     ...crashing,
@@ -416,6 +430,29 @@ const healthy = (status: object = {}): Pod => ({
       },
     ],
   },
+});
+
+void t.test('a pod that failed while its node was stopped is not blamed on its init container', async (t) => {
+  const verdictAfter = async (exitCode: number, startSecondsAgo: number): Promise<string> => {
+    const { spec, status } = withInit({ terminated: { exitCode, reason: 'Error', finishedAt: ago(60) } });
+    const conditions = [{ type: 'PodReadyToStartContainers', status: 'False', lastTransitionTime: ago(30) }];
+    const pod: Pod = {
+      spec: { ...spec!, nodeName: 'n1', restartPolicy: 'Never' },
+      status: { ...status, phase: 'Failed', conditions },
+    };
+    const node = objectOf('v1/Node', 'n1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+    const involvedObject = { kind: 'Node', name: 'n1' };
+    const start = objectOf('v1/Event', 'e', {
+      involvedObject,
+      reason: 'Starting',
+      lastTimestamp: ago(startSecondsAgo),
+    });
+    return (await verdictsOn(pod, node, start)).join();
+  };
+  t.equal(await verdictAfter(137, 30), 'bad stopped with its node');
+  t.match(await verdictAfter(1, 30), /exit code 1$/, 'it failed by itself');
+  t.match(await verdictAfter(137, 90), /exit code 137$/, 'the node started before the failure');
+  t.match(await verdictAfter(137, 10), /exit code 137$/, 'the failure was known before the node started again');
 });
 
 void t.test('a restart that the kubelet makes on purpose is never a crash, but a later exit is', async (t) => {
