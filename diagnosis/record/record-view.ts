@@ -4,7 +4,7 @@ import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
-import { jobKind, listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
+import { listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
 import { byLink, type AnyObject, type ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
@@ -84,10 +84,10 @@ export class RecordView implements ClusterView {
     });
   }
 
-  firstJob(namespace: string, selector: LabelMatcher): AnyObject | undefined {
-    const jobs = this.#cached(jobKind, `in ${namespace}`, () => this.#ofKind(jobKind, namespace).sort(byLink));
-    const link = jobs.find(({ labels }) => selector.matches(labels))?.link;
-    return link && this.get(jobKind, link.namespace, link.name);
+  firstMatch(kind: string, namespace: string, selector: LabelMatcher): AnyObject | undefined {
+    const all = this.#cached(kind, `in ${namespace}`, () => this.#ofKind(kind, namespace).sort(byLink));
+    const link = all.find(({ labels }) => selector.matches(labels))?.link;
+    return link && this.get(kind, link.namespace, link.name);
   }
 
   namesakes(kind: string, name: string): readonly ObjectLink[] {

@@ -8,7 +8,7 @@ import type { APIService } from '../../../api/types/apiregistration-v1.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
 import { conditionOf, type AnyObject } from '../object.ts';
-import { bad, note, downgradeToNote, type Cause } from './cause.ts';
+import { bad, causeByRules, note, downgradeToNote, type Cause, type Rule } from './cause.ts';
 import { firstCause, missingCause, msSince, nameOf, namespaceOf, type ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
@@ -78,20 +78,24 @@ export const webhookCause = ({ webhooks }: ValidatingWebhookConfiguration, clust
     };
   });
 
+const plainServerRule: Rule = [
+  /wrong version number|packet length too long|HTTP response to HTTPS|not look like a TLS handshake/i,
+  'its server answers without TLS',
+  'Serve HTTPS on that port, or correct the port: the API server calls extension servers only over TLS.',
+  'spec.service.port',
+];
+
 export function apiServiceCause(object: APIService, cluster: ClusterView): Cause | undefined {
   const { namespace = '', name = '', port } = object.spec?.service ?? {};
-  if (conditionOf(object as AnyObject, 'Available')?.status !== 'False') return undefined;
+  const available = conditionOf(object as AnyObject, 'Available');
+  if (available?.status !== 'False') return undefined;
   const cause = backendCause(
     'is not available',
     { namespace, name, port, field: 'spec.service', isAlwaysCalled: true },
     cluster,
   );
-  return (
-    cause && {
-      ...cause,
-      advice: `${cause.advice} If its server was uninstalled, delete the APIService.`,
-    }
-  );
+  if (cause === undefined) return causeByRules([plainServerRule], 'is not available: ', available.message ?? '');
+  return { ...cause, advice: `${cause.advice} If its server was uninstalled, delete the APIService.` };
 }
 
 export function policyBindingCause(

@@ -25,8 +25,8 @@ export interface ClusterView {
    * as duplicates, and only one of them is returned.
    */
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
-  /** Returns the first Job whose pod template matches the selector. */
-  firstJob(namespace: string, selector: LabelMatcher): AnyObject | undefined;
+  /** Returns the first selected pod, in any state, or the first Job whose pod template matches the selector. */
+  firstMatch(kind: 'pods' | typeof jobKind, namespace: string, selector: LabelMatcher): AnyObject | undefined;
   /** Returns the objects of a kind that have this name, in the order of their namespaces. */
   namesakes(kind: string, name: string): readonly ObjectLink[];
   /** Returns the names of the workloads whose scheduled pods use a PersistentVolumeClaim. */

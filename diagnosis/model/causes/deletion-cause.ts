@@ -1,3 +1,4 @@
+import { cleanupFinalizer } from '../../../api/crd/definition-status.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
 import { conditionOf, conditionsOf, groupOf, type AnyObject } from '../object.ts';
@@ -58,6 +59,14 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
       'It was deleted in the foreground.',
       'Look at those objects.',
       { ...more, follows: [] },
+    );
+  const instances = finalizers.includes(cleanupFinalizer) ? cluster.links(nameOf(object), '') : [];
+  if (instances.length > 0)
+    return warning(
+      `${effect}: objects of its kind remain`,
+      `It is kept until these are gone: ${abbreviatedList(instances.map(({ name }) => name))}.`,
+      `Look at their finalizers: \`kubectl get ${nameOf(object)} -A -o yaml\`.`,
+      { ...more, follows: instances.map(({ uid }) => uid) },
     );
   const inUse = finalizers.includes('networking.k8s.io/service-cidr-finalizer') ? serviceCidrCause(object) : undefined;
   if (inUse !== undefined) return inUse;

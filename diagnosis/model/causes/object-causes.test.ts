@@ -97,6 +97,10 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({}, { selector: { ...labels, tier: 'front' } }), pod()],
     'bad web has no endpoints: its selector matches no pod',
   ],
+  'a Service whose only pod has finished': [
+    [service(), { ...pod(), status: { phase: 'Succeeded' } }],
+    'bad web has no endpoints: its pods have ended or are being deleted',
+  ],
   'a ServiceAccount that was created after pod creation had failed': [
     [
       deployment({ replicas: 2 }),
@@ -209,6 +213,10 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   ],
   'a suspended CronJob': [[cronJob({ suspend: true })], 'good backup is suspended'],
   'a failed last run': [[cronJob({}), failedJob], 'bad backup has failed, because its pods kept failing'],
+  'a failed Job that may not retry': [
+    [{ ...failedJob, spec: { backoffLimit: 0 } }],
+    'bad backup-1 has failed, because a pod failed and backoffLimit 0 allows no retry',
+  ],
   'a failed run followed by a successful one': [[cronJob({}, { lastSuccessfulTime: ago(60) }), failedJob]],
   'a run that blocks the next': [
     [cronJob({}), eventOf('CronJob/backup', 'JobAlreadyActive', '', 'Normal')],
@@ -226,6 +234,28 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
       }),
     ],
     'bad v1.x is not available: the Service x does not exist',
+  ],
+  'an APIService whose server speaks plain HTTP': [
+    [
+      service(),
+      pod(),
+      objectOf('apiregistration.k8s.io/v1/APIService', 'v1.x', {
+        spec: { service: { namespace: 'shop', name: 'web', port: 80 } },
+        status: condition('Available', 'False', { message: 'error:0A00010B:SSL routines::wrong version number' }),
+      }),
+    ],
+    'bad v1.x is not available: its server answers without TLS',
+  ],
+  'a deleted definition that waits for the finalizer of an instance': [
+    [
+      objectOf('apiextensions.k8s.io/v1/CustomResourceDefinition', 'shops.example.com', {
+        metadata: { deletionTimestamp: ago(600), finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
+      }),
+      objectOf('example.com/v1/Shop', 'one', {
+        metadata: { deletionTimestamp: ago(600), finalizers: ['example.com/x'] },
+      }),
+    ],
+    'bad one cannot be deleted: the finalizer example.com/x keeps it',
   ],
   'a custom resource that reports a failure': [
     [

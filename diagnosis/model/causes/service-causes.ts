@@ -67,7 +67,7 @@ function otherIdleWorkloads(selector: LabelMatcher, namespace: string, cluster: 
 export function workloadsOf(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
   const workloads = workloadKinds
     .flatMap((kind) =>
-      kind === jobKind ? (cluster.firstJob(namespace, selector) ?? []) : listOf(cluster, kind, namespace),
+      kind === jobKind ? (cluster.firstMatch(kind, namespace, selector) ?? []) : listOf(cluster, kind, namespace),
     )
     .filter((workload) => {
       const { spec } = (workload as CronJob).spec?.jobTemplate ?? (workload as Deployment);
@@ -93,18 +93,31 @@ function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
 const idleId = 'idle';
 const emptyId = 'empty';
 
+/** Returns the cause for a selector that matches no active pod and no workload. */
+function unmatchedCause(selector: LabelMatcher, namespace: string, cluster: ClusterView): Cause {
+  const ended = cluster.firstMatch('pods', namespace, selector);
+  if (ended !== undefined)
+    return bad(
+      'has no endpoints: its pods have ended or are being deleted',
+      `The status of the pod ${nameOf(ended)} is ${briefOf(ended).text}.`,
+      'Start a pod that keeps running, such as with a Deployment, or delete the Service.',
+      { id: emptyId, follows: [uidOf(ended)] },
+    );
+  return bad(
+    'has no endpoints: its selector matches no pod',
+    nearMiss(selector, namespace, cluster),
+    guess("Correct the selector, or the labels in the pods' template."),
+    { id: emptyId, field: 'spec.selector' },
+  );
+}
+
 function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterView): Cause | undefined {
   const workloads = workloadsOf(selector, namespaceOf(service), cluster);
   const isIdle = ({ spec, status }: AnyObject): boolean =>
     (spec?.['replicas'] ?? status?.['desiredNumberScheduled']) === 0;
   const workload = workloads.find((each) => !isIdle(each)) ?? workloads[0];
   if (workload === undefined) {
-    const cause = bad(
-      'has no endpoints: its selector matches no pod',
-      nearMiss(selector, namespaceOf(service), cluster),
-      guess("Correct the selector, or the labels in the pods' template."),
-      { id: emptyId, field: 'spec.selector' },
-    );
+    const cause = unmatchedCause(selector, namespaceOf(service), cluster);
     const isSure = workloadKinds.every((kind) => cluster.knows(kind, namespaceOf(service)));
     return isSure && !mayBeEmpty(service, cluster) ? cause : downgradeToNote(cause);
   }
