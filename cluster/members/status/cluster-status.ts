@@ -29,7 +29,7 @@ import { hasOwnStore } from '../../state/config/external-store.ts';
 import { withAdminClient } from '../../state/pki/admin-client.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { otherClusterOnPorts } from '../../processes/ports.ts';
-import { isStopping, stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
+import { hasNoClients, isStopping, stateOf, stopReasonOf, type RunState } from '../../processes/processes.ts';
 
 /**
  * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions may add fields, but
@@ -209,6 +209,9 @@ async function unknownToLeader(layout: Layout, name: string, own: MemberDescript
 
 const restoredAdvice = 'If etcd was restored to older data, run `kuorum down` and `kuorum up`';
 
+const endedApiText =
+  'API server: stopped by a command, such as `kuorum upgrade`. If that command was interrupted, run it again';
+
 export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
@@ -218,7 +221,9 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     const [description, ofEtcd, apiProblem] = await Promise.all([
       isOwn ? describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error) : undefined,
       isOwn ? [] : etcdProblems(layout.config, askTimeoutMs),
-      apiReadiness(layout, replica.apiPort).catch((error: Error) => `API server: ${error.message}`),
+      hasNoClients(layout, replica.name)
+        ? endedApiText
+        : apiReadiness(layout, replica.apiPort).catch((error: Error) => `API server: ${error.message}`),
     ]);
     problems.push(...ofEtcd);
     if (description instanceof Error) problems.push(`store member: ${description.message}`);

@@ -56,6 +56,18 @@ void t.test('checkProcesses advises `kuorum up` for a replica that crashed durin
   }
 });
 
+void t.test('status says that a command has stopped the API server of a running replica', async (t) => {
+  const config = parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c.yaml');
+  const layout = layoutOf({ ...config, dataDir: t.testdir(), port: await freePortBlock(1) });
+  mkdirSync(layout.runDir);
+  await ensurePki(layout, true);
+  const run = { pid: process.pid, started: processStartOf(process.pid), hasNoClients: true };
+  writeFileSync(join(layout.runDir, 'replica-1.json'), JSON.stringify(run));
+  const status = await clusterStatus(layout, Promise.resolve(undefined));
+  t.match(statusText(status), /replica-1: API server: stopped by a command, such as `kuorum upgrade`.*run it again/);
+  t.equal(status.replicas[0]?.apiReady, false);
+});
+
 void t.test('checkData suggests the command that repairs a lost replica', (t) => {
   const top = t.testdir({ true: {}, false: {} });
   for (const [heals, command] of [
