@@ -66,7 +66,10 @@ export async function kill(dataDir: string, target: string, kubeletOnly: boolean
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
   const pid = await cluster.kill(component, kubeletOnly);
-  print(`${plainName(component)} killed${pid === undefined ? '' : processText(pid, 'SIGKILL')}`);
+  const killed = `killed${pid === undefined ? '' : processText(pid, 'SIGKILL')}`;
+  if (!kubeletOnly) return print(`${plainName(component)} ${killed}`);
+  print(`kubelet of ${component} ${killed}`);
+  print(`Its real containers, if any, keep running. To start the kubelet again: \`kuorum start ${component}\``);
 }
 
 export async function pause(dataDir: string, target: string): Promise<void> {

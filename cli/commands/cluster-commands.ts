@@ -117,7 +117,7 @@ function registerDoctor(program: Command): void {
 function registerKill(program: Command): void {
   const kill = withCluster(program.command('kill <component>'))
     .description('send SIGKILL to a replica, a node, the balancer, the router, the link, or the current leader')
-    .option('--kubelet-only', "leave a node's containers running")
+    .option('--kubelet-only', "leave a node's real containers running")
     .action(async (component: string, options: ClusterPlace & { kubeletOnly?: boolean }) => {
       await (await actions()).kill(dataDirOf(options), component, options.kubeletOnly === true);
     });
