@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import { silentLog } from '../../../base/log.ts';
 import * as refs from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-store.ts';
@@ -13,7 +14,9 @@ const type = 'PodGroupInitiallyScheduled';
 
 /** Each node has room for 4 CPUs. */
 async function start(test: Test, ...nodeNames: string[]) {
-  const cluster = await scheduledCluster(test, nodeNames, { backoff: { backoffMsFirst: 50, backoffMsMax: 100 } });
+  const errors: unknown[] = [];
+  const log = { ...silentLog, child: () => log, error: (fields: unknown) => void errors.push(fields) };
+  const cluster = await scheduledCluster(test, nodeNames, { log, backoff: { backoffMsFirst: 50, backoffMsMax: 100 } });
   const { store } = cluster.server;
   const group = (name: string, minCount: number, spec: Partial<PodGroup['spec']> = {}): void =>
     void store.create(podGroups, 'default', {
@@ -33,7 +36,7 @@ async function start(test: Test, ...nodeNames: string[]) {
     (store.list(pods, 'default') as Pod[]).filter(({ spec }) => spec?.nodeName).map(({ metadata }) => metadata!.name!);
   const why = (name: string): string | undefined => cluster.get(name).status?.conditions?.[0]?.message;
   const state = (name: string) => (store.get(podGroups, 'default', name) as PodGroup).status?.conditions?.[0];
-  return { ...cluster, store, group, member, bound, why, state };
+  return { ...cluster, store, group, member, bound, why, state, errors };
 }
 
 void t.test('a gang is bound when minCount of its pods fit together', async (t) => {
@@ -116,17 +119,28 @@ void t.test('a gang preempts less important pods only if that makes room for the
   t.strictSame(bound(), ['s1', 's2'], 'the low-priority pod was preempted');
 });
 
-void t.test('a pod whose priority differs from its group’s is not scheduled', async (t) => {
-  const { group, member, why, state } = await start(t, 'n1');
-  group('gang', 1, { priority: 10 });
-  member('a', 'gang');
-  await eventually('the pod reports a reason', () => why('a') !== undefined);
-  const message =
-    "all pods in a single pod group should have the same priority as the pod group's priority, got 0 and 10";
-  t.equal(why('a'), message);
-  await eventually('the group has its scheduling condition', () => state('gang') !== undefined);
-  t.hasStrict(state('gang'), { status: 'False', reason: 'SchedulerError', message });
-});
+void t.test(
+  'a pod whose priority differs from its group’s is not scheduled, and the error is not logged again',
+  async (t) => {
+    const { group, member, why, state, errors, server } = await start(t, 'n1');
+    group('gang', 1, { priority: 10 });
+    member('a', 'gang');
+    await eventually('the pod reports a reason', () => why('a') !== undefined);
+    const message =
+      "all pods in a single pod group should have the same priority as the pod group's priority, got 0 and 10";
+    t.equal(why('a'), message);
+    await eventually('the group has its scheduling condition', () => state('gang') !== undefined);
+    t.hasStrict(state('gang'), { status: 'False', reason: 'SchedulerError', message });
+    // each attempt writes an event
+    let attempts = 0;
+    server.intercept = (_, path) => void (attempts += Number(path.includes('/events')));
+    await eventually('the scheduler has seen the condition of the pod', () => attempts >= 3);
+    const logged = errors.length;
+    await eventually('it tries again', () => attempts >= 6);
+    t.ok(logged > 0);
+    t.equal(errors.length, logged);
+  },
+);
 
 void t.test('the pods of a gang get their nominated nodes', async (t) => {
   const { group, bound, get, store } = await start(t, 'n1', 'n2');

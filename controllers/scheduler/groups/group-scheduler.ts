@@ -1,3 +1,4 @@
+import { conditionOf } from '../../../api/meta/conditions.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -172,12 +173,12 @@ export class GroupScheduler {
     const { log } = this.#options;
     const own = messageOf(error);
     const message = error instanceof MemberError ? `failed to schedule other pod from a pod group: ${own}` : own;
-    log.error({ podGroup: keyOf(group), error: own }, 'could not schedule a group because of an error; trying again');
     const isCause = (info: PodInfo): boolean => error instanceof MemberError && error.pod === info;
-    await this.#report(
-      pods.map((info) => [info.pod, isCause(info) ? own : message]),
-      'SchedulerError',
-    );
+    const messages = pods.map((info) => [info.pod, isCause(info) ? own : message] as const);
+    // a lasting error recurs at each attempt, so log it only if the pods do not report it yet
+    if (messages.some(([pod, text]) => conditionOf(pod, 'PodScheduled')?.message !== text))
+      log.error({ podGroup: keyOf(group), error: own }, 'could not schedule a group because of an error; trying again');
+    await this.#report(messages, 'SchedulerError');
     this.#reportGroup(group, { isScheduled: false, reason: 'SchedulerError', message });
     for (const { pod } of pods) noteDecision(this.#options, pod, 'error', 0);
   }
