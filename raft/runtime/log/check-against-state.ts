@@ -12,13 +12,18 @@ export interface LogExtent {
   readonly bytes: number;
 }
 
+/** True if the log continues from a snapshot that a state machine at `appliedIndex` has not restored yet. */
+export const isBehindSnapshot = ({ mark }: LogExtent, appliedIndex: number): boolean =>
+  appliedIndex < mark.index && mark.kind !== 'boot';
+
 /** Throws CorruptFileError unless a state machine with the entries up to `applied` can continue with this log. */
 export async function checkAgainstState(
   dataDir: string,
-  { mark, lastIndex, bytes }: LogExtent,
+  log: LogExtent,
   applied: LogIndex,
   snapshots: SnapshotStore,
 ): Promise<void> {
+  const { mark, lastIndex, bytes } = log;
   if (applied > lastIndex) {
     throw new CorruptFileError(
       join(dataDir, 'wal'),
@@ -26,7 +31,7 @@ export async function checkAgainstState(
       `the log ends at entry ${lastIndex}, but the state machine has applied ${applied}: the log was truncated or lost`,
     );
   }
-  if (applied < mark.index && mark.kind !== 'boot' && !(await snapshots.indexes()).includes(mark.index)) {
+  if (isBehindSnapshot(log, applied) && !(await snapshots.indexes()).includes(mark.index)) {
     throw new CorruptFileError(
       dataDir,
       0,

@@ -137,7 +137,3 @@ export async function appendToOfflineLog(
     await wal.close();
   }
 }
-
-/** True if the log continues from a snapshot that a state machine at `appliedIndex` has not restored yet. */
-export const isBehindSnapshot = ({ mark }: OfflineLog, appliedIndex: number): boolean =>
-  appliedIndex < mark.index && mark.kind !== 'boot';

@@ -8,10 +8,10 @@ import {
   type OfflineLog,
   checkOfflineLog,
   confStateAt,
-  isBehindSnapshot,
   readOfflineLog,
 } from '../../../raft/runtime/log/offline-log.ts';
 import { checkLogOwner } from '../../../raft/runtime/disk/raft-dir-lock.ts';
+import { isBehindSnapshot } from '../../../raft/runtime/log/check-against-state.ts';
 import { readStoreCopy } from '../../backend/store-copy.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';

@@ -1,6 +1,7 @@
 import { counted } from '../../../base/text/counted.ts';
 import type { Entry } from '../../../raft/core/types.ts';
-import { isBehindSnapshot, type OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
+import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
+import { isBehindSnapshot } from '../../../raft/runtime/log/check-against-state.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { counted } from '../../../base/text/counted.ts';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { checkRaft, type RaftReport } from '../../../raft/runtime/log/check-raft.ts';
-import { isBehindSnapshot } from '../../../raft/runtime/log/offline-log.ts';
+import { isBehindSnapshot } from '../../../raft/runtime/log/check-against-state.ts';
 import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { decodeImage } from '../../backend/image.ts';
 import type { Identity } from '../state-machine/identity.ts';
