@@ -1,4 +1,5 @@
 import type { Random } from '../base/random.ts';
+import { backoffMs } from '../base/time/backoff-ms.ts';
 
 export interface BackoffOptions {
   readonly baseMs: number;
@@ -18,7 +19,7 @@ export class Backoff {
 
   nextMs(): number {
     const { baseMs, maxMs } = this.#options;
-    const full = Math.min(maxMs, baseMs * 2 ** Math.min(this.#failures++, 30));
+    const full = backoffMs(++this.#failures, baseMs, maxMs);
     return full / 2 + (this.#random.next() * full) / 2;
   }
 

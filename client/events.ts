@@ -4,6 +4,7 @@ import { BoundedQueue } from '../base/bounded-queue.ts';
 import { elapsedMs, rfc3339, sleep, systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
 import { truncated } from '../base/text/truncated.ts';
+import { backoffMs } from '../base/time/backoff-ms.ts';
 import { isAlreadyExists, isNotFound, isOutage, messageOf } from './api-errors.ts';
 import { apiVersionOf, events } from './resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
@@ -168,7 +169,7 @@ class Recorder implements EventRecorder {
       } catch (error) {
         if (!isOutage(error) || tries === triesMax) throw error;
       }
-      await sleep(Math.min(retryMsMax, retryMsFirst * 2 ** (tries - 1)), this.#clock, this.#stop.signal);
+      await sleep(backoffMs(tries, retryMsFirst, retryMsMax), this.#clock, this.#stop.signal);
     }
   }
 

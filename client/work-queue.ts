@@ -1,6 +1,7 @@
 import { systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
 import { isWarningDue } from '../base/is-warning-due.ts';
+import { backoffMs } from '../base/time/backoff-ms.ts';
 import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;
@@ -110,11 +111,11 @@ export class WorkQueue {
   }
 
   addRateLimited(key: string): void {
-    const failures = this.#failures.get(key) ?? 0;
-    this.#failures.set(key, failures + 1);
+    const failures = (this.#failures.get(key) ?? 0) + 1;
+    this.#failures.set(key, failures);
     const { baseDelayMs = baseDelayMsDefault, maxDelayMs = maxDelayMsDefault } = this.#options;
     this.#options.metrics?.retried?.(this.#options.name);
-    this.addAfter(key, Math.min(maxDelayMs, baseDelayMs * 2 ** Math.min(failures, 30)));
+    this.addAfter(key, backoffMs(failures, baseDelayMs, maxDelayMs));
   }
 
   forget(key: string): void {

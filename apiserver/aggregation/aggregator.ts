@@ -16,6 +16,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import { EtcdError } from '../storage/etcd-client.ts';
 import { SharedTurns } from '../../base/time/slices.ts';
+import { backoffMs } from '../../base/time/backoff-ms.ts';
 import { inDiscoveryOrder } from './discovery-order.ts';
 import { localApiServices, managedLabel } from './local-api-services.ts';
 import { ApiProxy } from './proxy.ts';
@@ -147,7 +148,7 @@ export class Aggregator {
     let seen = '';
     let checkedMs = -Infinity;
     let failures = 0;
-    const pauseMs = (): number => (failures === 0 ? recheckMs : Math.min(recheckMs, pollMs * 2 ** (failures - 1)));
+    const pauseMs = (): number => (failures === 0 ? recheckMs : backoffMs(failures, pollMs, recheckMs));
     const isOld = (): boolean => clock.monotonicMs() - checkedMs >= pauseMs();
     while (!signal.aborted) {
       const now = changes();

@@ -8,6 +8,7 @@ import { conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isWarningDue } from '../../base/is-warning-due.ts';
+import { backoffMs } from '../../base/time/backoff-ms.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { approvalCondition } from '../../api/crd/approval.ts';
 import {
@@ -31,7 +32,7 @@ const readyPollMs = 1_000;
 /** the first delay after a failure, and while the objects of a deleted definition wait for finalizers */
 const retryMs = 1_000;
 const retryMsMax = 60_000;
-const backoffMs = (attempts: number): number => Math.min(retryMsMax, retryMs * 2 ** (attempts - 1));
+const pauseMsAfter = (attempts: number): number => backoffMs(attempts, retryMs, retryMsMax);
 /** the limit of concurrent deletes */
 const parallelDeletes = 8;
 const parallelCleanups = 5;
@@ -124,7 +125,7 @@ export class DefinitionController {
         await this.#sync(definition, all, gatePass);
       } catch (error) {
         const attempts = this.#countAttempt(definition);
-        if (this.#report(definition, error, attempts)) again = Math.min(again ?? Infinity, backoffMs(attempts));
+        if (this.#report(definition, error, attempts)) again = Math.min(again ?? Infinity, pauseMsAfter(attempts));
       }
     }
     return again;
@@ -158,7 +159,7 @@ export class DefinitionController {
       await this.#limit(() => (signal.aborted ? undefined : this.#finalize(definition, now, gatePass))).catch(
         (error: unknown) => this.#report(definition, error, attempts),
       );
-      for (let leftMs = backoffMs(attempts); leftMs > 0 && !signal.aborted; leftMs -= retryMs) {
+      for (let leftMs = pauseMsAfter(attempts); leftMs > 0 && !signal.aborted; leftMs -= retryMs) {
         await sleep(retryMs, this.#options.clock, signal).catch(() => {});
         if (hadInstances && isEmpty()) break;
       }

@@ -1,6 +1,7 @@
 import type { KeyValue as WireKeyValue } from '../../wire/proto/etcd-types.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { backoffMs } from '../../base/time/backoff-ms.ts';
 import { etcdWire, type EtcdChannel } from './etcd-channel.ts';
 import { EtcdError, prefixEnd, type StoreEvent, type StoreWatch, type WatchObserver } from './etcd-client.ts';
 import type { EtcdEndpoints } from './etcd-endpoints.ts';
@@ -42,7 +43,7 @@ export class EtcdWatch implements StoreWatch {
   #channel: EtcdChannel | undefined;
   #created = false;
   #ended = false;
-  #delayMs = reopenDelayMs;
+  #failures = 0;
   #cancelTimer: (() => void) | undefined;
 
   constructor(
@@ -114,8 +115,8 @@ export class EtcdWatch implements StoreWatch {
     if (this.#channel) this.#endpoints.avoid(this.#channel);
     this.#close();
     this.#onLost();
-    this.#cancelTimer = systemClock.after(this.#delayMs, () => this.#open());
-    this.#delayMs = Math.min(this.#delayMs * 2, reopenDelayMaxMs);
+    const delayMs = backoffMs(++this.#failures, reopenDelayMs, reopenDelayMaxMs);
+    this.#cancelTimer = systemClock.after(delayMs, () => this.#open());
   }
 
   #receive(stream: EtcdStream, message: WatchResponse): void {
@@ -128,7 +129,7 @@ export class EtcdWatch implements StoreWatch {
     if (message.created) {
       this.#cancelTimer?.();
       this.#created = true;
-      this.#delayMs = reopenDelayMs;
+      this.#failures = 0;
       return;
     }
     if (message.events.length > 0) this.#deliver(message);

@@ -4,6 +4,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { backoffMs } from '../../base/time/backoff-ms.ts';
 import {
   EtcdError,
   type EtcdClient,
@@ -256,8 +257,7 @@ export class GrpcEtcdClient implements EtcdClient {
   /** Makes a unary call, with retries and failover. After a lost response, only a `repeatable` call is sent again. */
   async #call(path: string, request: Uint8Array, repeatable: boolean): Promise<Uint8Array> {
     const deadlineMs = systemClock.monotonicMs() + callTimeoutMs;
-    let delayMs = retryDelayMs;
-    for (;;) {
+    for (let tries = 1; ; tries++) {
       if (this.#closed) throw new EtcdError('closed', 'the connection to the store is closed');
       if (this.#unusable !== undefined) throw this.#unusable;
       const channel = this.#endpoints.pick();
@@ -273,11 +273,11 @@ export class GrpcEtcdClient implements EtcdClient {
         this.#endpoints.avoid(channel);
         const why = messageOf(error);
         if (failure === 'lost' && !repeatable) throw new EtcdError('unknown-outcome', why, { cause: error });
+        const delayMs = backoffMs(tries, retryDelayMs, retryDelayMaxMs);
         if (systemClock.monotonicMs() + delayMs >= deadlineMs) {
           throw new EtcdError('unavailable', why, { cause: error });
         }
         await sleep(delayMs);
-        delayMs = Math.min(delayMs * 2, retryDelayMaxMs);
       }
     }
   }

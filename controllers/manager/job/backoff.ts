@@ -2,6 +2,7 @@ import { conditionOf } from '../../../api/meta/conditions.ts';
 import { sidecarStatuses } from '../../../api/pods/containers.ts';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
+import { backoffMs } from '../../../base/time/backoff-ms.ts';
 
 /** The delay starts at 10 s and doubles with each failure, up to 10 minutes, as in kube-controller-manager. */
 const baseMs = 10_000;
@@ -22,7 +23,7 @@ export const noBackoff: Backoff = { failures: 0, lastFailureMs: 0 };
 export function backoffRemainingMs({ failures, lastFailureMs }: Backoff, nowMs: number, correct = asStored): number {
   if (failures === 0) return 0;
   const failedMs = correct('failure', lastFailureMs);
-  return Math.max(0, failedMs + Math.min(maxMs, baseMs * 2 ** Math.min(failures - 1, 30)) - nowMs);
+  return Math.max(0, failedMs + backoffMs(failures, baseMs, maxMs) - nowMs);
 }
 
 /** Updates the backoff with pods that have just finished. Only failures after the last success count. */

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { machineTimeMs, sleep, sleepOrAdvance, type Clock } from '../../../base/clock.ts';
 import { coversNames } from '../../../base/crypto/covers-names.ts';
 import type { Log } from '../../../base/log.ts';
+import { backoffMs } from '../../../base/time/backoff-ms.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { lifetimeOf, renewalMs, type CertificateStore } from './certificate-store.ts';
@@ -58,7 +59,7 @@ export class RotatingCertificate {
   async ask(client: KubeClient): Promise<void> {
     const { store, need, clock, log } = this.#options;
     const { signal } = this.#abort;
-    for (let delayMs = retryMsFirst; ; delayMs = Math.min(retryMsMax, delayMs * 2)) {
+    for (let tries = 1; ; tries++) {
       try {
         const pair = await this.#request(client);
         await store.write(pair, machineTimeMs(clock));
@@ -69,7 +70,7 @@ export class RotatingCertificate {
       } catch (error) {
         signal.throwIfAborted();
         log.warn({ use: need.use, error: messageOf(error) }, 'could not get a certificate; trying again');
-        await sleep(delayMs, clock, signal);
+        await sleep(backoffMs(tries, retryMsFirst, retryMsMax), clock, signal);
       }
     }
   }

@@ -3,6 +3,7 @@ import type { Node, NodeStatus } from '../../../api/types/core-v1.ts';
 import { rfc3339Micro, sleep, type Clock } from '../../../base/clock.ts';
 import { volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import type { Log } from '../../../base/log.ts';
+import { backoffMs } from '../../../base/time/backoff-ms.ts';
 import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -123,7 +124,7 @@ export class NodeAgent {
     const { clock, log } = this.#options;
     const { signal } = this.#abort;
     let logged: string | undefined;
-    for (let delayMs = retryMsFirst; !signal.aborted; delayMs *= 2) {
+    for (let tries = 1; !signal.aborted; tries++) {
       try {
         await action();
         return;
@@ -131,7 +132,7 @@ export class NodeAgent {
         const why = messageOf(error);
         if (why !== logged && !signal.aborted) log.warn({ error: why }, `${failure}; trying again`);
         logged = why;
-        await sleep(Math.min(delayMs, delayMsMax), clock, signal).catch(() => {});
+        await sleep(backoffMs(tries, retryMsFirst, delayMsMax), clock, signal).catch(() => {});
       }
     }
   }
