@@ -161,12 +161,8 @@ export function connectionOf(
     failUser('this command cannot log in by exec or auth-provider; use a client certificate or a token');
   if (exec && !exec.command) failUser('exec needs a command');
   if (exec && provider) failUser('exec and auth-provider are mutually exclusive');
-  const pem = (data: string | undefined, file: string | undefined): string | undefined => {
-    if (data !== undefined && data !== '') return Buffer.from(data, 'base64').toString('utf8');
-    return file === undefined || file === '' ? undefined : readReferenced(file, path);
-  };
-  const ca = pem(cluster['certificate-authority-data'], cluster['certificate-authority']);
-  const cert = pem(user['client-certificate-data'], user['client-certificate']);
+  const ca = pemOf(cluster['certificate-authority-data'], cluster['certificate-authority'], path);
+  const pair = clientPairOf(user, path, ca);
   // as in kubectl, static credentials take precedence over credential plugins
   const hasSecret = Boolean(user.token || user.tokenFile || username);
   const address = cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`);
@@ -179,15 +175,13 @@ export function connectionOf(
   return {
     servers: [server],
     ca,
-    cert,
-    key: pem(user['client-key-data'], user['client-key']),
-    ...renewedFilesOf(user, path, ca),
+    ...pair,
     ...tokenOf(user, path),
     ...impersonationOf(user, failUser),
     ...proxyOf(cluster, failCluster),
     tlsServerName: cluster['tls-server-name'],
     insecureSkipTlsVerify: cluster['insecure-skip-tls-verify'],
-    ...(exec && !hasSecret && !cert && programOf(exec, cluster, ca)),
+    ...(exec && !hasSecret && !pair.cert && programOf(exec, cluster, ca)),
     ...(provider && !hasSecret && providerOf({ file: path, ...provider }, context.user ?? '', failUser)),
     ...(username !== undefined && { basic: { username, password: password ?? '' } }),
   };
@@ -232,17 +226,29 @@ function tokenOf({ token, tokenFile }: User, path: string): Pick<ClientConfig, '
   return { token: token || readReferenced(tokenFile, path).trim(), tokenFile: resolveFromKubeconfig(tokenFile, path) };
 }
 
+function pemOf(data: string | undefined, file: string | undefined, path: string): string | undefined {
+  if (data) return Buffer.from(data, 'base64').toString('utf8');
+  return file ? readReferenced(file, path) : undefined;
+}
+
 /** As in client-go, a certificate and key in files take effect when they are renewed. */
-function renewedFilesOf(user: User, path: string, ca: string | undefined): Pick<ClientConfig, 'current'> {
+function clientPairOf(
+  user: User,
+  path: string,
+  ca: string | undefined,
+): Pick<ClientConfig, 'cert' | 'key' | 'current'> {
   const { 'client-certificate': certFile, 'client-key': keyFile } = user;
-  if (!certFile || !keyFile || user['client-certificate-data'] || user['client-key-data']) return {};
+  const { 'client-certificate-data': certData, 'client-key-data': keyData } = user;
+  if (!certFile || !keyFile || certData || keyData)
+    return { cert: pemOf(certData, certFile, path), key: pemOf(keyData, keyFile, path) };
   const load = (isReload: boolean): ClientPem => {
     const pair = { cert: readReferenced(certFile, path), key: readReferenced(keyFile, path) };
     if (isReload) checkPair(pair.cert, pair.key); // a renewal may have written only one of the files so far
     return { ca, ...pair };
   };
   const files = [certFile, keyFile].map((file) => resolveFromKubeconfig(file, path));
-  return { current: lastValidContent(files, load, () => {}) };
+  const current = lastValidContent(files, load, () => {});
+  return { ...current(), current };
 }
 
 function impersonationOf(user: User, fail: (what: string) => never): Pick<ClientConfig, 'impersonate'> {
