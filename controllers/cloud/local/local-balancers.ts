@@ -112,7 +112,8 @@ export class LocalBalancers implements LoadBalancers {
       }
     } while (Object.keys(refused).length > 0);
     // change the ports on localhost only now, because another Service could take one that an attempt above gave up
-    await this.#listen(keyOf(service), open);
+    const settled = open.map(({ listen }) => listen);
+    await this.#listenAtLocalhost(keyOf(service), settled);
     for (const { of, listen } of open) {
       if (of.port === listen.port) continue;
       const why = whyText(codes[of.port]);
@@ -122,21 +123,20 @@ export class LocalBalancers implements LoadBalancers {
     return open;
   }
 
-  /**
-   * Opens the ports at the Service's address.
-   * Also opens each one on localhost if it is free, for programs that expect the Service on localhost.
-   */
+  /** Opens the ports at the Service's address, and on localhost. */
   async #listen(key: string, open: readonly OpenPort[]): Promise<void> {
+    const ports = open.map(({ listen }) => listen);
+    const refused = (await this.#opener?.ask(ports, key)) ?? {};
+    const opened = ports.filter((port) => refused[portId(port)] === undefined);
+    await this.#listenAtLocalhost(key, opened);
+  }
+
+  /** Opens each port on localhost if it is free, for programs that expect the Service on localhost. */
+  async #listenAtLocalhost(key: string, ports: readonly HostPort[]): Promise<void> {
     const opener = this.#opener;
     if (opener === undefined) return;
-    const ports = open.map(({ listen }) => listen);
-    const refused = await opener.ask(ports, key);
-    const more = ports.filter((port) => refused[portId(port)] === undefined && !isNodePort(port.port));
-    const askAtLocalhost = (): Promise<RefusedPorts> =>
-      opener.ask(
-        more.map(({ address: _address, ...port }) => port),
-        ownerAtLocalhost(key),
-      );
+    const more = ports.filter(({ port }) => !isNodePort(port)).map(({ address: _address, ...port }) => port);
+    const askAtLocalhost = (): Promise<RefusedPorts> => opener.ask(more, ownerAtLocalhost(key));
     this.#retries.get(key)?.();
     this.#retries.delete(key);
     const isTaken = Object.values(await askAtLocalhost()).includes('EADDRINUSE');
