@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { statfsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { nearestExisting } from '../../base/files/nearest-existing.ts';
@@ -8,6 +8,7 @@ import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
 import { fault, faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
+import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 
 const freeMin = 16 * mebibyte;
 const freeRecommended = 1024 * mebibyte;
@@ -42,11 +43,11 @@ function spaceOf(folder: string): Finding {
  */
 export async function checkFolder(dataDir: string): Promise<Finding[]> {
   const place = nearestExisting(dataDir);
-  let temporary: string | undefined;
   try {
-    temporary = mkdtempSync(join(place, '.kuorum-doctor-'));
-    writeFileSync(join(temporary, 'file'), Buffer.alloc(4096, 1), { flush: true });
-    const problem = await socketError(join(temporary, 's'));
+    const problem = await withTemporaryFolder(join(place, '.kuorum-doctor-'), (temporary) => {
+      writeFileSync(join(temporary, 'file'), Buffer.alloc(4096, 1), { flush: true });
+      return socketError(join(temporary, 's'));
+    });
     const folder =
       problem === undefined
         ? ok('folder', `${dataDir} can be written`)
@@ -60,7 +61,5 @@ export async function checkFolder(dataDir: string): Promise<Finding[]> {
     // show the folder's path, not that of the temporary file
     const named = Object.assign(error as NodeJS.ErrnoException, { path: place });
     return [faultOf('folder', machineErrorText(named) ?? messageOf(error))];
-  } finally {
-    if (temporary !== undefined) rmSync(temporary, { recursive: true, force: true });
   }
 }
