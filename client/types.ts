@@ -1,7 +1,7 @@
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
-import type { ListMeta, ObjectMeta, OwnerReference, Status } from '../api/types/meta-v1.ts';
+import type { ListMeta, ObjectMeta, Status } from '../api/types/meta-v1.ts';
 
 /** The user to impersonate. The authenticated user needs the `impersonate` permission. */
 export interface Impersonation {
@@ -224,5 +224,4 @@ export const inKeyOrder = <T extends KubeObject>(objects: readonly T[]): T[] =>
     .sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)))
     .map(({ object }) => object);
 
-export const controllerOf = (object: KubeObject): OwnerReference | undefined =>
-  object.metadata?.ownerReferences?.find((owner) => owner.controller);
+export { controllerOf } from '../api/meta/kube-object.ts';

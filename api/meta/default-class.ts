@@ -1,3 +1,4 @@
+import { createdMs } from './kube-object.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 
 interface Marked {
@@ -8,7 +9,6 @@ interface Marked {
 export function defaultClassOf(classes: readonly Marked[], annotations: readonly string[]): string | undefined {
   const isDefault = ({ metadata }: Marked): boolean =>
     annotations.some((annotation) => metadata?.annotations?.[annotation] === 'true');
-  const createdMs = ({ metadata }: Marked): number => Date.parse(metadata?.creationTimestamp ?? '') || 0;
   const nameOf = ({ metadata }: Marked): string => metadata?.name ?? '';
   const [newest] = classes
     .filter(isDefault)

@@ -1,4 +1,4 @@
-import type { ObjectMeta } from '../types/meta-v1.ts';
+import type { ObjectMeta, OwnerReference } from '../types/meta-v1.ts';
 
 /** Any object of the API, as JSON. */
 export interface KubeObject {
@@ -17,3 +17,10 @@ export function withoutManagedFields(object: KubeObject): KubeObject {
 
 /** Returns the resourceVersion as a number, for comparisons; NaN if the object has none. */
 export const versionOf = ({ metadata }: Pick<KubeObject, 'metadata'>): number => Number(metadata?.resourceVersion);
+
+/** Returns the creationTimestamp in ms, for sorting; 0 if the object has none. */
+export const createdMs = ({ metadata }: Pick<KubeObject, 'metadata'>): number =>
+  Date.parse(metadata?.creationTimestamp ?? '') || 0;
+
+export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined =>
+  metadata?.ownerReferences?.find((owner) => owner.controller);

@@ -1,7 +1,7 @@
 import { conditionOf, isReady } from '../../api/meta/conditions.ts';
 import { loadAnnotation, loadIn, type Use } from '../../api/pods/simulated-use.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
-import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { controllerOf, type KubeObject } from '../../api/meta/kube-object.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 
@@ -18,8 +18,6 @@ export type Share = (atMs: number) => Partial<Use> | undefined;
 
 /** The maximum length of an owner chain; a longer one may be a cycle. */
 const ownersMax = 8;
-
-const controllerOf = ({ metadata }: KubeObject) => metadata?.ownerReferences?.find(({ controller }) => controller);
 
 /** Returns when the load annotation was last written, according to the object's metadata. */
 function loadSinceMs({ metadata }: KubeObject): number {

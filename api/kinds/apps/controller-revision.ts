@@ -1,3 +1,4 @@
+import { controllerOf } from '../../meta/kube-object.ts';
 import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { isObject } from '../../../base/json-object.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
@@ -34,7 +35,7 @@ export const controllerRevision = kind<ControllerRevision>({
   validateUpdate: validateControllerRevisionUpdate,
   columns: {
     cells: (object, nowMs) => {
-      const owner = object.metadata?.ownerReferences?.find((reference) => reference.controller);
+      const owner = controllerOf(object);
       const [group, version] = owner?.apiVersion.split('/') ?? [];
       const controller =
         owner === undefined

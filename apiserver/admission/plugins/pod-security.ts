@@ -14,7 +14,7 @@ import {
 } from '../../../api/pod-security/policy.ts';
 import type { Namespace, Pod, PodTemplateSpec } from '../../../api/types/core-v1.ts';
 import { groupResourceOf, gvkOf } from '../../registry/resource-names.ts';
-import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { controllerOf, type KubeObject } from '../../../api/meta/kube-object.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { isFor, refusal } from '../admission.ts';
@@ -85,7 +85,7 @@ function byOwner(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const alike: Pod[] = [];
   const first = pods.filter((pod) => {
-    const owner = pod.metadata?.ownerReferences?.find(({ controller }) => controller)?.uid;
+    const owner = controllerOf(pod)?.uid;
     if (owner === undefined) return true;
     if (seen.has(owner)) {
       alike.push(pod);

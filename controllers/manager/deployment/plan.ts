@@ -1,4 +1,5 @@
 import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
+import { createdMs } from '../../../api/meta/kube-object.ts';
 import { fenceposts, isRollingUpdate, replicasOf, sum, wantedReplicas } from './fenceposts.ts';
 import { desiredReplicasAnnotation, maxReplicasAnnotation, revisionOf } from './revisions.ts';
 
@@ -8,7 +9,6 @@ export interface Resize {
   readonly replicas: number;
 }
 
-const createdMs = (set: ReplicaSet): number => Date.parse(set.metadata?.creationTimestamp ?? '') || 0;
 const nameOf = (set: ReplicaSet): string => set.metadata?.name ?? '';
 export const oldestFirst = (a: ReplicaSet, b: ReplicaSet): number =>
   createdMs(a) - createdMs(b) || (nameOf(a) < nameOf(b) ? -1 : 1);

@@ -2,6 +2,7 @@ import { isReady } from '../../../api/meta/conditions.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import { hasTaint, outOfServiceTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { createdMs } from '../../../api/meta/kube-object.ts';
 
 export interface PodGcInput {
   readonly pods: readonly Pod[];
@@ -28,7 +29,6 @@ export interface PodGcPlan {
 const isOutOfService = (node: Node): boolean => !isReady(node) && hasTaint(node, outOfServiceTaint);
 
 const isEvicted = ({ status }: Pod): boolean => status?.phase === 'Failed' && status.reason === 'Evicted';
-const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimestamp ?? '') || 0;
 
 export function planPodGc(input: PodGcInput): PodGcPlan {
   const missingNodes = new Set<string>();

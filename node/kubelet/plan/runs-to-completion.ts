@@ -1,5 +1,6 @@
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
+import { controllerOf } from '../../../api/meta/kube-object.ts';
 
 const helmHookAnnotation = 'helm.sh/hook';
 
@@ -11,7 +12,7 @@ const helmHookAnnotation = 'helm.sh/hook';
 export function runsToCompletion({ metadata, spec }: Pod, container: Container): boolean {
   if (spec?.initContainers?.some(({ name }) => name === container.name)) return !isSidecar(container);
   if (!spec?.containers.some(({ name }) => name === container.name)) return false;
-  const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf({ metadata });
   if (owner === undefined) return metadata?.annotations?.[helmHookAnnotation] !== undefined;
   return owner.kind === 'Job' && owner.apiVersion.startsWith('batch/');
 }
