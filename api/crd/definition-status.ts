@@ -1,5 +1,5 @@
 /** Computes a CRD's status: its accepted names, and whether it is served. It has no side effects. */
-import { conditionOf, setCondition } from '../meta/conditions.ts';
+import { isConditionTrue, conditionOf, setCondition } from '../meta/conditions.ts';
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
 import { aggregateMessages } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
@@ -15,9 +15,6 @@ import { isCaBundle } from './validate-conversion.ts';
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 type Condition = CustomResourceDefinitionCondition;
-
-export const isTrue = (definition: CustomResourceDefinition, type: string): boolean =>
-  conditionOf(definition, type)?.status === 'True';
 
 /** Returns the CRD status with this condition set. The transition time changes only if `condition.status` does. */
 export function withCondition(
@@ -132,7 +129,7 @@ export function withEstablished(
   definition: CustomResourceDefinition,
   now: string,
 ): CustomResourceDefinitionStatus | undefined {
-  if (!isTrue(definition, 'NamesAccepted') || isTrue(definition, 'Established')) return undefined;
+  if (!isConditionTrue(definition, 'NamesAccepted') || isConditionTrue(definition, 'Established')) return undefined;
   const caBundle = definition.spec.conversion?.webhook?.clientConfig?.caBundle;
   const verdict =
     caBundle && !isCaBundle(caBundle)

@@ -1,4 +1,5 @@
 /** Validates CustomResourceDefinitions and reports the same errors as Kubernetes' apiextensions server. */
+import { isConditionTrue } from '../meta/conditions.ts';
 import { memoized } from '../../base/memoized.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
@@ -8,7 +9,6 @@ import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '
 import { each, joinedMessages, oneOf } from '../validation/field-checks.ts';
 import { hasKnownReviewVersion } from '../validation/webhook-client.ts';
 import { validateApproval } from './approval.ts';
-import { isTrue } from './definition-status.ts';
 import { checkRules } from './rule-check.ts';
 import { CostCheck } from './rule-cost.ts';
 import { schemasWithin, validations, type SchemaProps } from './schema-props.ts';
@@ -57,7 +57,7 @@ export function validateDefinition(written: Definition): FieldError[] {
 export function validateDefinitionUpdate(written: Definition, old: Definition): FieldError[] {
   const definition = withVersions(written);
   const { spec } = definition;
-  const isEstablished = isTrue(old, 'Established');
+  const isEstablished = isConditionTrue(old, 'Established');
   return [
     ...validateSpec(definition, old),
     ...(isEstablished ? validateImmutable(spec.scope, old.spec.scope, 'spec.scope') : []),
@@ -228,7 +228,7 @@ function validateConverting({ spec }: Definition, old: Definition | undefined): 
   const oldBundle = before?.webhook?.clientConfig?.caBundle;
   const rules = {
     needsKnownReview: hasKnownReviewVersion(before?.webhook?.conversionReviewVersions ?? []),
-    checksCaBundle: old !== undefined && isTrue(old, 'Established') && (!oldBundle || isCaBundle(oldBundle)),
+    checksCaBundle: old !== undefined && isConditionTrue(old, 'Established') && (!oldBundle || isCaBundle(oldBundle)),
   };
   return [...errors, ...validateConversion(spec.conversion, 'spec.conversion', rules)];
 }

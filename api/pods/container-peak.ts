@@ -1,6 +1,7 @@
 /**
  * Adds up the resources of a pod's containers: as exact quantities for quotas, and as plain numbers for the scheduler.
  */
+import { conditionOf } from '../meta/conditions.ts';
 import type { Container, Pod } from '../types/core-v1.ts';
 import { isSidecar } from './restart-policy.ts';
 
@@ -32,8 +33,7 @@ export function peakOf<T>({ spec }: Pod, arithmetic: Arithmetic<T>, listOf: (con
   return max(sum(main, sidecars), starting);
 }
 
-export const isResizeInfeasible = ({ status }: Pod): boolean =>
-  status?.conditions?.find(({ type }) => type === 'PodResizePending')?.reason === 'Infeasible';
+export const isResizeInfeasible = (pod: Pod): boolean => conditionOf(pod, 'PodResizePending')?.reason === 'Infeasible';
 
 export const statusesByName = ({ status }: Pod) =>
   new Map(

@@ -1,6 +1,5 @@
 /** Creates a resource entry for each version of a CustomResourceDefinition. */
 import { CustomKind } from '../../api/crd/custom-kind.ts';
-import { isTrue } from '../../api/crd/definition-status.ts';
 import { fieldPaths } from '../../api/meta/fields.ts';
 import { finalizerWarnings } from '../../api/meta/object-meta.ts';
 import type { SchemaProps } from '../../api/crd/schema-props.ts';
@@ -19,6 +18,7 @@ import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { contentHash } from '../../base/crypto/content-hash.ts';
 import { StoredForm, type VersionConverter } from './stored-form.ts';
 import { customTypeName } from '../openapi/custom-openapi.ts';
+import { isConditionTrue } from '../../api/meta/conditions.ts';
 import { scaleAccessOf } from './custom-scale.ts';
 
 const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
@@ -141,7 +141,10 @@ export function customEntries(
   convertLarge?: ConvertLarge,
 ): CustomEntries {
   const names = definition.status?.acceptedNames;
-  if (names === undefined || (!isTrue(definition, 'NamesAccepted') && !isTrue(definition, 'Established'))) {
+  if (
+    names === undefined ||
+    (!isConditionTrue(definition, 'NamesAccepted') && !isConditionTrue(definition, 'Established'))
+  ) {
     return { entries: [], discovered: [] };
   }
   const { group, versions } = definition.spec;
@@ -169,8 +172,8 @@ export function customEntries(
   const inOrder = entries.filter((_, i) => versions[i]?.served);
   const hidden = inOrder.length === 0 ? entries.filter(({ custom }) => custom?.isStorage) : [];
   inOrder.sort((a, b) => compareVersions(a.info.version, b.info.version));
-  if (!isTrue(definition, 'Established')) return { entries: inOrder, discovered: [], hidden };
-  const verbs = isTrue(definition, 'Terminating') ? terminatingVerbs : allVerbs;
+  if (!isConditionTrue(definition, 'Established')) return { entries: inOrder, discovered: [], hidden };
+  const verbs = isConditionTrue(definition, 'Terminating') ? terminatingVerbs : allVerbs;
   return { entries: inOrder, discovered: inOrder.map(({ info }) => ({ ...info, verbs })), hidden };
 }
 
@@ -219,7 +222,7 @@ function entryOf(
       isStorage: version.storage,
       codec,
       definition,
-      isTerminating: definition.metadata?.deletionTimestamp !== undefined || isTrue(definition, 'Terminating'),
+      isTerminating: definition.metadata?.deletionTimestamp !== undefined || isConditionTrue(definition, 'Terminating'),
       identity,
     },
   };

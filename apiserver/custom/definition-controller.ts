@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import pLimit from 'p-limit';
-import { conditionOf } from '../../api/meta/conditions.ts';
+import { isConditionTrue, conditionOf } from '../../api/meta/conditions.ts';
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isWarningDue } from '../../base/is-warning-due.ts';
@@ -14,7 +14,6 @@ import { approvalCondition } from '../../api/crd/approval.ts';
 import {
   cleanupFinalizer,
   areNamesAccepted,
-  isTrue,
   withCondition,
   withEstablished,
   withNames,
@@ -213,7 +212,7 @@ export class DefinitionController {
       const { metadata, status } = latest;
       if (metadata?.uid !== uid || !metadata?.finalizers?.includes(cleanupFinalizer))
         throw new StatusError(409, 'Conflict', 'the definition is already finalized');
-      if (isTrue(latest, 'Established') !== isTrue(definition, 'Established'))
+      if (isConditionTrue(latest, 'Established') !== isConditionTrue(definition, 'Established'))
         throw new StatusError(409, 'Conflict', 'the definition has just been established');
       const finalizers = metadata.finalizers.filter((each) => condition.status === 'True' || each !== cleanupFinalizer);
       return {
@@ -235,7 +234,7 @@ export class DefinitionController {
 
   async #finalize(definition: CustomResourceDefinition, now: string, gatePass: GatePass): Promise<void> {
     let ended = { reason: 'NeverEstablished', message: 'resource was never established' };
-    if (isTrue(definition, 'Established')) {
+    if (isConditionTrue(definition, 'Established')) {
       const progress = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' };
       await this.#markTerminating(definition, { status: 'True', ...progress }, now);
       if ((await this.#deleteInstances(definition, gatePass)) > 0) return;

@@ -1,3 +1,4 @@
+import { conditionOf } from '../../meta/conditions.ts';
 import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { specOf } from '../../meta/spec-of.ts';
@@ -26,7 +27,7 @@ export const flowSchema = kind<FlowSchema>({
   resetFields: { status: ['metadata', 'spec'] },
   columns: {
     cells: (object, nowMs) => {
-      const dangling = object.status?.conditions?.find((condition) => condition.type === 'Dangling')?.status;
+      const dangling = conditionOf(object, 'Dangling')?.status;
       return [
         nameOf(object),
         object.spec?.priorityLevelConfiguration?.name ?? '',

@@ -1,4 +1,4 @@
-import { isConditionTrue } from '../../../api/meta/conditions.ts';
+import { conditionOf, isConditionTrue } from '../../../api/meta/conditions.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition as Condition,
@@ -17,8 +17,7 @@ const nodePrefix = 'system:node:';
 /** the shortest certificate lifetime; clock skew would make shorter ones useless */
 const secondsMin = 600;
 
-const has = ({ status }: CertificateSigningRequest, type: string): boolean =>
-  status?.conditions?.some((condition) => condition.type === type) ?? false;
+const has = (request: CertificateSigningRequest, type: string): boolean => conditionOf(request, type) !== undefined;
 const isApproved = (request: CertificateSigningRequest): boolean => has(request, 'Approved') && !has(request, 'Denied');
 export const isDecided = (request: CertificateSigningRequest): boolean =>
   has(request, 'Approved') || has(request, 'Denied');
