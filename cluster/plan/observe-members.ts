@@ -2,6 +2,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { type Machines, otherMachines } from '../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../state/layout/layout.ts';
+import { danglingLinkFault } from '../state/folders/refuse-folder.ts';
 import { findState } from '../state/layout/state.ts';
 import { type RemoteResult, answerOf } from '../link/remote-result.ts';
 import { isRejoining } from '../members/damage.ts';
@@ -66,6 +67,7 @@ export async function observeMembers(given: Layout, readTable?: () => Promise<Ma
     views: Object.fromEntries(views),
     roles: { ...Object.fromEntries(leaving.map(({ name }) => [name, 'leaves'] as const)), ...replicaRoles(layout) },
     damaged: damagedReplicas(layout),
+    danglingLinks: Object.fromEntries(layout.replicas.map(({ name, dir }) => [name, danglingLinkFault(dir)])),
     healing: layout.replicas.map(({ name }) => name).filter((name) => isRejoining(layout, name)),
     paused: layout.replicas.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'paused'),
     table,

@@ -37,6 +37,8 @@ export interface ObservedMembers {
   readonly roles: ReplicaRoles;
   /** this machine's replicas whose data is damaged, each mapped to the cause of the damage */
   readonly damaged: Readonly<Record<string, string>>;
+  /** for each of this machine's replicas whose folder has a dangling symlink, a message that names the link */
+  readonly danglingLinks: Readonly<Record<string, string | undefined>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
   /** this machine's replicas that are paused */
@@ -244,7 +246,10 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
  * If the steps would harm the cluster, throws a UserError that says why and what to do.
  */
 export function planMembers(request: MemberRequest, observed: ObservedMembers): Step[] {
-  const { table } = observed;
+  const { table, danglingLinks } = observed;
+  // a new member could not start in such a folder, and the old one would already be removed
+  const linkFault = request.do === 'add' || request.do === 'replace' ? danglingLinks[request.replica] : undefined;
+  if (linkFault !== undefined) throw new UserError(linkFault);
   switch (request.do) {
     case 'add':
       return add(observed, request.replica);

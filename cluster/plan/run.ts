@@ -21,7 +21,6 @@ import { StartOutcome } from './start-outcome.ts';
 import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
 import { refuseRoot } from '../state/folders/cluster-owner.ts';
-import { danglingLinkFault, refuse } from '../state/folders/refuse-folder.ts';
 
 const quiet = (): void => {};
 /** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
@@ -88,9 +87,6 @@ export async function planMemberRequest(
   request: MemberRequest,
   { changeTable }: RunOptions = {},
 ): Promise<Step[]> {
-  // a new member could not start in such a folder, and the old one would already be removed
-  for (const { name, dir } of layout.replicas)
-    if ((request.do === 'replace' || request.do === 'add') && request.replica === name) refuse(danglingLinkFault(dir));
   return planMembers(request, await observeMembers(layout, changeTable));
 }
 

@@ -211,7 +211,7 @@ export class ModelCommand {
   #start(component: string): void {
     if (component === 'link') this.host.isLinked = true;
     const replica = this.host.replicas.find(({ name }) => name === component);
-    if (replica === undefined || replica.damage !== undefined) return;
+    if (replica === undefined || replica.damage !== undefined || replica.isUnmounted) return;
     if (replica.id === undefined)
       throw new Violation(1, `${component} was started without its data, and could vote again`);
     replica.runs = true;
@@ -239,6 +239,7 @@ export class ModelCommand {
   *#addLearner(name: string): Work {
     const replica = this.#replica(name);
     if (this.#member(name)?.hasStarted === true && replica.id === undefined) throw new UserError('its data is gone');
+    if (replica.isUnmounted) throw new StepFailure(`${name} has no disk`);
     replica.role = 'joins';
     if (this.#member(name) === undefined)
       Object.assign(replica, { runs: false, id: undefined, log: undefined, damage: undefined });

@@ -147,7 +147,8 @@ export class ModelRun {
     const victim = this.#pick(this.#running);
     const faults: Record<string, () => unknown> = {
       'power cut': () => this.#stop(host),
-      crash: () => replica && (replica.runs = false),
+      // half of the crashes also unmount the replica's disk
+      crash: () => replica?.runs && Object.assign(replica, { runs: false, isUnmounted: world.now % 2 === 0 }),
       partition: () => (host.side = 1 - host.side),
       'end of the partition': () => world.hosts.forEach((each) => (each.side = 0)),
       interruption: () => this.#interrupt((running) => running === victim),
@@ -319,6 +320,7 @@ export class ModelRun {
     this.trace.push('the faults end');
     world.faults++;
     for (const host of world.hosts) host.side = 0;
+    for (const replica of world.hosts.flatMap(({ replicas }) => replicas)) replica.isUnmounted = false;
     for (let round = 0; round < calmRounds; round++) {
       world.settle();
       this.#finishCommands();

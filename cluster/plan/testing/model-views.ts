@@ -49,6 +49,9 @@ export function observeMembers(world: World, host: Host, { log, leader, reached 
     roles: Object.fromEntries([...leaving, ...host.replicas].flatMap(({ name, role }) => (role ? [[name, role]] : []))),
     paused: [],
     damaged: Object.fromEntries(damagedOn(host).map(({ name, damage }) => [name, damage ?? ''])),
+    danglingLinks: Object.fromEntries(
+      host.replicas.map((each) => [each.name, each.isUnmounted ? 'no disk' : undefined]),
+    ),
     healing: host.replicas.filter(({ isHealing }) => isHealing).map(({ name }) => name),
     table: host.table,
     answering: world.peersOf(host).map(({ key }) => key),

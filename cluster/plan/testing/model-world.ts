@@ -32,6 +32,8 @@ export interface Replica {
   role: ReplicaRole | undefined;
   damage: string | undefined;
   isHealing: boolean;
+  /** true while the replica's folder links to a disk that is not mounted */
+  isUnmounted?: boolean;
   runs: boolean;
   build: number;
 }
