@@ -21,6 +21,7 @@ import { StartOutcome } from './start-outcome.ts';
 import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
 import { refuseRoot } from '../state/folders/cluster-owner.ts';
+import { danglingLinkFault } from '../state/folders/refuse-folder.ts';
 
 const quiet = (): void => {};
 /** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
@@ -51,6 +52,7 @@ export async function withRun<T>(
       isNew,
       progress,
       repairOf: (replica) => damageOf(layout, replica)?.repair,
+      hasDanglingLink: (replica) => layout.replicas.some(({ name, dir }) => name === replica && danglingLinkFault(dir)),
     }),
     starts: new Map(),
     oldData: new Map(),

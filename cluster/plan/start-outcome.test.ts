@@ -45,3 +45,18 @@ void t.test('StartOutcome: a replica that needs a repair is not advised to start
     'removed\n    it cannot start with this data; run `kuorum replace replica-3`',
   );
 });
+
+void t.test(
+  'StartOutcome: the advice for a dangling link is to fix it, because a replacement is refused',
+  async (t) => {
+    const outcome = new StartOutcome({
+      members,
+      quorum: 2,
+      isNew: false,
+      progress: () => {},
+      hasDanglingLink: () => true,
+    });
+    await outcome.add('replica-3', 'ready', Promise.reject(new Error('a links to b')));
+    t.equal(outcome.faults.get('replica-3'), 'a links to b\n    fix that link, then run `kuorum start replica-3`');
+  },
+);

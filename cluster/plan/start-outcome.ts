@@ -15,6 +15,8 @@ interface StartOutcomeOptions {
   readonly progress: Progress;
   /** returns the command that repairs a replica, if another start would fail again */
   readonly repairOf?: (replica: string) => string | null | undefined;
+  /** true if the replica's folder has a dangling symlink. The replica's own error then names that link */
+  readonly hasDanglingLink?: (replica: string) => boolean;
 }
 
 /** Records which components failed to start. The start is aborted only if the cluster cannot work without them. */
@@ -57,6 +59,7 @@ export class StartOutcome {
   #whatToDo(component: string): string {
     const again = `see \`kuorum logs ${component}\`, then start it again with \`kuorum start ${plainName(component)}\``;
     if (!component.startsWith('replica-')) return again;
+    if (this.#options.hasDanglingLink?.(component)) return `fix that link, then run \`kuorum start ${component}\``;
     const repair = this.#options.repairOf?.(component);
     if (repair) return `it cannot start with this data; run \`${repair}\``;
     return `${again} or replace it with \`kuorum replace ${component}\``;
