@@ -28,10 +28,6 @@ export class Inspection {
     return this.#raft.vote;
   }
 
-  get leader(): NodeId {
-    return this.#raft.leader;
-  }
-
   get commit(): LogIndex {
     return this.#raft.log.committed;
   }

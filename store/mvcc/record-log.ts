@@ -177,7 +177,7 @@ export class RecordLog {
   }
 
   /** all segments in no particular order, for measurements */
-  get segments(): Pick<RecordSegment, 'count' | 'live' | 'settled' | 'sizeBytes' | 'usedBytes'>[] {
+  get segments(): Pick<RecordSegment, 'count' | 'live' | 'settled' | 'usedBytes'>[] {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 

@@ -87,12 +87,6 @@ export class RecordSegment {
     return this.#used;
   }
 
-  /** the memory of the whole segment */
-  get sizeBytes(): number {
-    const leases = this.#leases?.byteLength ?? 0;
-    return this.#numbers.byteLength + this.#words.byteLength + this.#bytes.length + leases;
-  }
-
   fits(bytes: number): boolean {
     return this.#count < this.#slots && this.#used + bytes <= this.#bytes.length;
   }

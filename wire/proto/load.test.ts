@@ -11,8 +11,8 @@ syntax = "proto3";
 package sample;
 message Inner { string name = 1; int64 id = 2; }
 message All {
-  int32 i32 = 1; uint32 u32 = 2; sint32 s32 = 3; bool flag = 4; double d = 5; float f = 6;
-  string text = 7; bytes raw = 8; int64 big = 9; int64 number = 10 [jstype = JS_NUMBER]; uint64 ubig = 11; sint64 sbig = 12;
+  int32 i32 = 1; uint32 u32 = 2; bool flag = 4; double d = 5; float f = 6;
+  string text = 7; bytes raw = 8; int64 big = 9; int64 number = 10 [jstype = JS_NUMBER]; uint64 ubig = 11;
   repeated int32 packed = 13; repeated string texts = 14; repeated Inner inners = 15; Inner inner = 16;
   map<string, string> labels = 17; map<string, Inner> nested = 18; map<int32, int64> counts = 19;
   oneof choice { string left = 20; bytes right = 21; }
@@ -25,16 +25,15 @@ const peer = protobuf.parse(sample).root.lookupType('sample.All');
 
 const cases: Record<string, Record<string, unknown>> = {
   nothing: {},
-  'small scalars': { i32: 5, u32: 7, s32: -3, flag: true, d: 1.5, f: 0.25, text: 'hé', raw: new Uint8Array([1, 2]) },
-  'extreme scalars': { i32: -1, u32: 0xffffffff, s32: -0x80000000, text: 'x'.repeat(70_000), kind: 300 },
+  'small scalars': { i32: 5, u32: 7, flag: true, d: 1.5, f: 0.25, text: 'hé', raw: new Uint8Array([1, 2]) },
+  'extreme scalars': { i32: -1, u32: 0xffffffff, text: 'x'.repeat(70_000), kind: 300 },
   'wide integers': {
     big: -(2n ** 63n),
     number: -(2 ** 53 - 1),
     ubig: 2n ** 64n - 1n,
-    sbig: -(2n ** 62n),
     fixed: 2n ** 63n + 1n,
   },
-  'wide integers at a byte boundary': { big: 2n ** 32n, number: 2 ** 32, ubig: 2n ** 35n - 1n, sbig: 64n },
+  'wide integers at a byte boundary': { big: 2n ** 32n, number: 2 ** 32, ubig: 2n ** 35n - 1n },
   lists: { packed: [1, -1, 0x7fffffff], texts: ['', 'b'], inners: [{ name: 'n', id: 1n }, {}] },
   maps: { labels: { a: 'b', '': 'c' }, nested: { x: { name: 'y', id: 3n } }, counts: { 4: 5n } },
   'a byte order mark': { text: '\uFEFFroot' },

@@ -74,7 +74,6 @@ interface Scalar {
 const scalars: Readonly<Record<string, Scalar>> = {
   int32: { wire: 0, method: 'int32', zero: '0' },
   uint32: { wire: 0, method: 'uint32', zero: '0' },
-  sint32: { wire: 0, method: 'sint32', zero: '0' },
   bool: { wire: 0, method: 'bool', zero: 'false' },
   double: { wire: 1, method: 'double', zero: '0' },
   float: { wire: 5, method: 'float', zero: '0' },
@@ -82,7 +81,7 @@ const scalars: Readonly<Record<string, Scalar>> = {
   string: { wire: 2, method: 'string', zero: "''" },
   bytes: { wire: 2, method: 'bytesField', zero: 'noBytes' },
 };
-const wide = new Set(['int64', 'uint64', 'sint64']);
+const wide = new Set(['int64', 'uint64']);
 
 function scalarOf(field: protobuf.FieldBase, type: string): Scalar | undefined {
   if (field.resolvedType instanceof protobuf.Enum && type === field.type) return scalars['int32'];

@@ -45,11 +45,6 @@ export class WireReader {
     return this.uint32() | 0;
   }
 
-  sint32(): number {
-    const value = this.uint32();
-    return (value >>> 1) ^ -(value & 1);
-  }
-
   bool(): boolean {
     return this.#low64() !== 0 || this.#high !== 0;
   }
@@ -69,10 +64,6 @@ export class WireReader {
     return this.#high * two32 + low;
   }
 
-  sint64(): number {
-    return Number(this.sint64Big());
-  }
-
   uint64Big(): bigint {
     this.#fillHalves();
     return halves.getBigUint64(0);
@@ -81,11 +72,6 @@ export class WireReader {
   int64Big(): bigint {
     this.#fillHalves();
     return halves.getBigInt64(0);
-  }
-
-  sint64Big(): bigint {
-    const value = this.uint64Big();
-    return BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n));
   }
 
   fixed64Big(): bigint {

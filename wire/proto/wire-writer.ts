@@ -88,10 +88,6 @@ export class WireWriter {
     else this.int64(value);
   }
 
-  sint32(value: number): void {
-    this.uint32(((value << 1) ^ (value >> 31)) >>> 0);
-  }
-
   bool(value: boolean): void {
     this.uint32(value ? 1 : 0);
   }
@@ -108,10 +104,6 @@ export class WireWriter {
     else this.uint64Big(value >= 2 ** 64 ? 2n ** 64n - 1n : BigInt(value));
   }
 
-  sint64(value: number): void {
-    this.sint64Big(BigInt(Math.trunc(value)));
-  }
-
   uint64Big(value: bigint): void {
     const bytes = varintOf(value);
     this.#reserve(10);
@@ -121,10 +113,6 @@ export class WireWriter {
 
   int64Big(value: bigint): void {
     this.uint64Big(BigInt.asUintN(64, value));
-  }
-
-  sint64Big(value: bigint): void {
-    this.uint64Big(BigInt.asUintN(64, (value << 1n) ^ (value >> 63n)));
   }
 
   fixed64Big(value: bigint): void {

@@ -167,10 +167,6 @@ export class StoreStateMachine implements StateMachine {
     return this.#stopped;
   }
 
-  get bufferedBytes(): number {
-    return this.#writer.bufferedBytes;
-  }
-
   get applying(): Promise<void> | undefined {
     return this.#applying;
   }
