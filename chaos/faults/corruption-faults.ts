@@ -17,19 +17,22 @@ import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
 import { recordsEnd } from '../../raft/runtime/wal/segment-scan.ts';
 import { snapshotCount } from '../cluster/chaos-cluster.ts';
-import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../check/wire.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, othersThan, victimOf, type Inject, type Injected, type InjectionContext } from './injector.ts';
-import { partition } from './network-faults.ts';
+import { resetLinks } from './network-faults.ts';
+import { callMember, describeMember } from '../../cluster/cluster.ts';
+import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { until } from '../waits.ts';
 
 /** How long to wait for a member to exit after it was started with a damaged file. */
 const refusalMs = 30_000;
 /** If a member still runs this long after its start, we conclude that it does not need the damaged file. */
 const acceptanceMs = 2000;
-/** The time limit for each of two steps: writing until a member needs a snapshot, and waiting until it gets one. */
-const lagMs = 15_000;
-const lagWriters = 20;
+/** The time limit for writing until a member needs a snapshot. */
+const lagMs = 30_000;
+/** How long to wait for that snapshot. None comes if the leader keeps its log for the recipient of an earlier one. */
+const snapshotMs = 15_000;
 /** The time limit for replacing a damaged member. It allows for a leader election among the other members. */
 const healingMs = 60_000;
 
@@ -55,39 +58,42 @@ function flip(file: string, at: number, bit: number): void {
 const namesFileAndOffset = (logTail: string, file: string): boolean =>
   logTail.includes(basename(file)) && /corrupt at byte \d+/.test(logTail);
 
-/** Writes enough entries for the leader to compact its log twice, without relying on the other clients' writes. */
+/**
+ * Writes until the leader has compacted the entries that the cut-off victim needs next. That takes seconds however fast
+ * we write, because a member compacts its log only after the periodic sync of its database.
+ */
 async function writePastSnapshots({ cluster, victims }: InjectionContext): Promise<void> {
-  const [survivor] = othersThan(cluster, victims);
-  if (survivor === undefined) return;
-  const client = new StoreClient(cluster.layout, cluster.place(survivor));
-  const deadline = systemClock.monotonicMs() + lagMs;
-  const write = async (): Promise<void> => {
-    let left = (2 * snapshotCount) / lagWriters;
-    while (left > 0 && systemClock.monotonicMs() < deadline) {
-      try {
-        await client.call('KV/Put', { key: bytesOf('filler') }, acceptanceMs);
-        left--;
-      } catch {
-        await sleep(100); // the survivors may be electing a leader
-      }
+  const others = othersThan(cluster, victims).map((name) => cluster.place(name));
+  let wantedIndex: number | undefined;
+  await until(async () => {
+    for (const place of others) {
+      const member = await describeMember(cluster.layout, place).catch(() => undefined);
+      if (member?.role !== 'leader') continue;
+      wantedIndex ??= member.commitIndex + snapshotCount;
+      if (member.snapshotIndex > wantedIndex) return true;
+      await callMember(cluster.layout, place, async (client) => {
+        // one after another, because concurrent writes share an entry
+        for (let index = member.commitIndex; index <= wantedIndex!; index++)
+          await callEtcd(client, 'KV/Put', { key: bytesOf('filler') }, acceptanceMs);
+      }).catch(() => {}); // the leader may have changed
     }
-  };
-  await Promise.all(Array.from({ length: lagWriters }, write));
-  client.close();
+    return false;
+  }, lagMs);
 }
 
 /**
  * Stops a member while it has a snapshot file on disk. The file exists only until the member has loaded the snapshot.
- * So we partition the member until it needs a snapshot, and kill the member before it loads the one that it receives.
+ * So we disconnect the member until it needs a snapshot, and kill the member before it loads the one that it receives.
  */
 async function killBeforeSnapshotLoad(injection: InjectionContext, victim: string): Promise<void> {
   const { cluster } = injection;
   await arm(injection, victim, 'raftBeforeApplySnap', 'panic');
   cluster.expectEnd(victim);
-  const cut = await partition(injection);
+  // not `partition`, whose connections would deliver the missed entries afterwards
+  const cut = await resetLinks(injection);
   await writePastSnapshots(injection);
   await cut.heal();
-  if (!(await cluster.ended(victim, lagMs))) await cluster.kill(victim);
+  if (!(await cluster.ended(victim, snapshotMs))) await cluster.kill(victim);
 }
 
 /**
