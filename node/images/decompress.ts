@@ -57,6 +57,9 @@ async function* zstdInJavaScript(source: AsyncIterable<Buffer>): AsyncGenerator<
     }
   }
   frames.end();
+  // fzstd holds back a short last frame until it knows that the input has ended
+  decompress.push(Buffer.alloc(0), true);
+  yield* out.filter(({ length }) => length > 0);
 }
 
 function decompressorFor(compression: Compression): Transform {

@@ -71,9 +71,10 @@ export class ZstdFrames {
   }
 
   #frame(head: Buffer): number | undefined {
-    if (head.length < 8) return undefined;
+    if (head.length < 4) return undefined;
     const magic = head.readUInt32LE(0);
     if ((magic & 0xfffffff0) >>> 0 === 0x184d2a50) {
+      if (head.length < 8) return undefined;
       this.#skip = head.readUInt32LE(4);
       return 8;
     }
