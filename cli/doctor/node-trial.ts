@@ -19,14 +19,14 @@ const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.th
  * Tries an overlay mount. `mount` limits the total length of the layers' paths, so the names here are as long as those
  * in the image store.
  */
-async function mountLayers(inUserNamespace: boolean): Promise<void> {
+async function mountLayers(): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'layers-'));
   const layers = ['1', '2', '3', '4', '5', '6'].map((digit) => join(folder, digit.repeat(64)));
   for (const layer of layers) {
     mkdirSync(layer);
     writeFileSync(join(layer, 'file'), '');
   }
-  await makeRoot(folder, layers, { inUserNamespace, onCopy: () => {} });
+  await makeRoot(folder, layers, { onCopy: () => {} });
 }
 
 const podRanges = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' } as const;
@@ -59,7 +59,7 @@ export async function runNodeTrial(families: readonly IpFamily[]): Promise<Trial
     throw new UserError('this command changes the firewall, so only `kuorum doctor` may run it, inside a trial node');
   const { uids } = await ownIds();
   const [layersError, refusedRules, container] = await Promise.all([
-    errorOf(mountLayers(!isInitialUserNamespace(uids))),
+    errorOf(mountLayers()),
     loadRules(families),
     findOciRuntime().then(
       ({ name, version }) => ({ runtime: `${name} ${version}` }),

@@ -8,7 +8,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
-import { isInitialUserNamespace, ownIds } from '../../../base/system/id-ranges.ts';
+import { ownIds } from '../../../base/system/id-ranges.ts';
 import { busyboxLayer, ociMissing } from '../testing/busybox.ts';
 import { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
@@ -34,7 +34,6 @@ async function container(t: Test, script: string, more: { hasInput?: boolean; ha
   });
   const ids = await ownIds();
   await makeRoot(folder, [await busyboxLayer(join(top, 'layer'))], {
-    inUserNamespace: !isInitialUserNamespace(ids.uids),
     onCopy: (reason) => t.fail(reason),
   });
   for (const name of ['hostname', 'hosts', 'resolv.conf']) await writeFile(join(top, name), '');

@@ -9,7 +9,6 @@ import { textInRoot } from '../bundle/path-in-root.ts';
 import { processUser } from '../bundle/process-user.ts';
 import type { OciResources, OciSeccomp, OciSpec, OciUser } from '../bundle/spec.ts';
 import { availableUser } from '../bundle/available-user.ts';
-import { isInitialUserNamespace } from '../../../base/system/id-ranges.ts';
 import { machineFiles } from '../../images/hello/machine-files.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';
@@ -96,7 +95,6 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   const security = rest.config.linux?.securityContext ?? {};
   const { uids, gids } = rest.machine;
   await makeRoot(folder, image.layers, {
-    inUserNamespace: !isInitialUserNamespace(uids),
     changesOwners: rest.ids !== undefined,
     onCopy(reason) {
       shortcomings.add('overlayfs', `overlayfs failed, so containers get a copy of their image: ${reason}`);

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { isInitialUserNamespace, ownIds } from '../../../base/system/id-ranges.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { makeRoot, unmountRoot } from './root-file-system.ts';
 
@@ -23,8 +22,7 @@ void t.test('an image may have as many layers as Docker allows', { skip }, async
     await writeFile(join(layer, `f${i}`), '');
   }
   await mkdir(join(folder, 'c'));
-  const inUserNamespace = !isInitialUserNamespace((await ownIds()).uids);
-  const kind = await makeRoot(join(folder, 'c'), layers, { inUserNamespace, onCopy: (reason) => t.fail(reason) });
+  const kind = await makeRoot(join(folder, 'c'), layers, { onCopy: (reason) => t.fail(reason) });
   t.equal(kind, 'overlay');
   const root = join(folder, 'c', 'rootfs');
   t.equal((await readdir(root)).length, 128);
@@ -42,8 +40,7 @@ void t.test('a folder of the image can be replaced by another one', { skip }, as
   await mkdir(join(folder, 'layer', 'data'), { recursive: true });
   await writeFile(join(folder, 'layer', 'data', 'old'), '');
   await mkdir(join(folder, 'c'));
-  const inUserNamespace = !isInitialUserNamespace((await ownIds()).uids);
-  await makeRoot(join(folder, 'c'), [join(folder, 'layer')], { inUserNamespace, onCopy: (reason) => t.fail(reason) });
+  await makeRoot(join(folder, 'c'), [join(folder, 'layer')], { onCopy: (reason) => t.fail(reason) });
   await promisify(execFile)('sh', ['-c', 'rm -r data && mkdir data'], { cwd: join(folder, 'c', 'rootfs') });
   t.strictSame(await readdir(join(folder, 'c', 'rootfs', 'data')), []);
 });

@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
+import { isInitialUserNamespace, ownIds } from '../../../base/system/id-ranges.ts';
 import { isBelow } from '../../namespaces/machine-mounts.ts';
 import { runProgram } from '../run-program.ts';
 
@@ -22,9 +23,14 @@ const optionBytesMax = 4000;
 interface Writable {
   readonly upper: string;
   readonly work: string;
+  readonly changesOwners: boolean;
 }
 
-const overlayOptions = (layers: readonly string[], more: readonly string[], writable?: Writable): string =>
+const overlayOptions = (
+  layers: readonly string[],
+  more: readonly string[],
+  writable?: Pick<Writable, 'upper' | 'work'>,
+): string =>
   [
     `lowerdir=${layers.toReversed().join(':')}`,
     ...more,
@@ -47,12 +53,10 @@ async function mountByLinks(target: string, layers: readonly string[], more: rea
 }
 
 /** Mounts an overlay of these folders, lowest first. All paths are absolute. */
-export async function mountOverlay(
-  target: string,
-  layers: readonly string[],
-  more: readonly string[] = [],
-  writable?: Writable,
-): Promise<void> {
+export async function mountOverlay(target: string, layers: readonly string[], writable?: Writable): Promise<void> {
+  // in a user namespace, overlayfs must keep its metadata in `user.` attributes, which rules out `metacopy`
+  const inUserNamespace = !isInitialUserNamespace((await ownIds()).uids);
+  const more = inUserNamespace ? ['userxattr'] : writable?.changesOwners ? ['metacopy=on'] : [];
   const cwd = commonFolder([...layers, ...(writable ? [writable.upper, writable.work] : [])]);
   const short = (path: string): string => escaped(relative(cwd, path));
   const own = writable && { upper: short(writable.upper), work: short(writable.work) };
@@ -64,19 +68,14 @@ export async function mountOverlay(
 const copyInto = (target: string, source: string) => runProgram(['cp', '-a', '--reflink=auto', `${source}/.`, target]);
 
 /** Copies the layers into `root`. The fallback for when writable overlays do not work, as inside a container. */
-async function copyLayers(
-  folder: string,
-  root: string,
-  layers: readonly string[],
-  more: readonly string[],
-): Promise<void> {
+async function copyLayers(folder: string, root: string, layers: readonly string[]): Promise<void> {
   if (layers.length === 1) {
     await copyInto(root, layers[0] as string);
     return;
   }
   const merged = join(folder, 'merged');
   await mkdir(merged);
-  await mountOverlay(merged, layers, more);
+  await mountOverlay(merged, layers);
   try {
     await copyInto(root, merged);
   } finally {
@@ -86,7 +85,6 @@ async function copyLayers(
 }
 
 export interface RootOptions {
-  readonly inUserNamespace: boolean;
   /** true if the caller will chown all files. With `metacopy`, overlayfs then does not copy their content */
   readonly changesOwners?: boolean;
   readonly onCopy: (reason: string) => void;
@@ -99,19 +97,17 @@ export interface RootOptions {
 export async function makeRoot(
   folder: string,
   layers: readonly string[],
-  { inUserNamespace, changesOwners = false, onCopy }: RootOptions,
+  { changesOwners = false, onCopy }: RootOptions,
 ): Promise<RootKind> {
-  // in a user namespace, overlayfs must keep its metadata in `user.` attributes, which rules out `metacopy`
-  const more = inUserNamespace ? ['userxattr'] : changesOwners ? ['metacopy=on'] : [];
   if (layers.length === 0) throw new Error('the image has no layers');
   const [root, upper, work] = ['rootfs', 'upper', 'work'].map((name) => join(folder, name)) as [string, string, string];
   for (const path of [root, upper, work]) await mkdir(path, { mode: 0o755 });
   try {
-    await mountOverlay(root, layers, more, { upper, work });
+    await mountOverlay(root, layers, { upper, work, changesOwners });
     return 'overlay';
   } catch (error) {
     onCopy(messageOf(error));
-    await copyLayers(folder, root, layers, more);
+    await copyLayers(folder, root, layers);
     return 'copy';
   }
 }
