@@ -50,13 +50,14 @@ export class Tab {
   }
 
   #receive(data: Buffer, isBinary: boolean): void {
-    let message: Partial<Record<'open' | 'input' | 'more' | 'end', unknown>> & { id?: unknown };
     try {
-      message = JSON.parse(isBinary ? '' : String(data)) as FromPage;
+      this.#handle(JSON.parse(isBinary ? '' : String(data)) as FromPage);
     } catch {
-      this.#socket.close(1003, 'messages must be JSON');
-      return;
+      this.#socket.close(1003, 'malformed message');
     }
+  }
+
+  #handle(message: Partial<Record<'id' | 'open' | 'input' | 'more' | 'end', unknown>>): void {
     const { id } = message;
     if (typeof id !== 'number') return;
     if (message.end === true) this.#end(id);
