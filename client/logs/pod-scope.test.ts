@@ -14,6 +14,18 @@ void t.test('scopeOfObject knows the short names that the server lists', async (
   await t.rejects(scopeOfObject(client, 'rx', 'web', 'shop'), { message: 'the cluster has no resource type "rx"' });
 });
 
+void t.test('without a selector of its own, an object has the scope of its scale subresource', async (t) => {
+  for (const selector of [undefined, { matchLabels: {} }]) {
+    const paths: string[] = [];
+    const client = {
+      request: async (_: string, path: string) => (paths.push(path), { status: { selector: 'app=web' } }),
+      resource: () => ({ get: async () => ({ spec: { selector } }) }),
+    } as unknown as KubeClient;
+    t.strictSame(await scopeOfObject(client, 'rc', 'web', 'shop'), { namespace: 'shop', labelSelector: 'app=web' });
+    t.strictSame(paths, ['/api/v1/namespaces/shop/replicationcontrollers/web/scale']);
+  }
+});
+
 void t.test('the scope of a CronJob includes only the pods of Jobs', async (t) => {
   const client = { resource: () => ({ get: async () => ({}) }) } as unknown as KubeClient;
   const { includes } = await scopeOfObject(client, 'cronjob', 'db', 'shop');

@@ -15,6 +15,7 @@ import {
   pods,
   replicaSets,
   replicationControllers,
+  resourcePath,
   services,
   statefulSets,
 } from '../resources.ts';
@@ -84,18 +85,17 @@ function selectorOf({ spec }: Selecting): string | undefined {
   const selector = spec?.selector;
   if (selector === undefined || selector === null || Object.keys(selector).length === 0) return undefined;
   const isStructured = selector.matchLabels !== undefined || selector.matchExpressions !== undefined;
-  if (isStructured) return selectorText(selector);
+  if (isStructured) return selectorText(selector, '') || undefined;
   const labels = Object.entries(selector).filter(([, value]) => typeof value === 'string');
   return labels.length === 0 ? undefined : labels.map(([key, value]) => `${key}=${String(value)}`).join(',');
 }
 
 /** Reads the selector from the scale subresource, which also works for scalable custom resources. */
 async function scaleSelector(client: KubeClient, ref: ResourceRef, name: string, namespace: string): Promise<string> {
-  const { group, version, resource } = ref;
-  const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}/scale`;
+  const path = resourcePath(ref, namespace, name, 'scale');
   const scale = await ifFound(client.request<{ status?: { selector?: string } }>('GET', path));
   if (scale?.status?.selector) return scale.status.selector;
-  throw new PodScopeError(`${resource}/${name} has no selector for pods`);
+  throw new PodScopeError(`${ref.resource}/${name} has no selector for pods`);
 }
 
 /**
