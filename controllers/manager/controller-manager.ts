@@ -149,8 +149,6 @@ export interface ControllerManagerOptions extends ControllersOptions {
 
 export interface ControllerManager {
   isLeader(): boolean;
-  /** the identity of the current leader; '' if there is none, or if it is unknown */
-  leader(): string;
   /** Stops the controllers and releases the Lease; resolves when everything has stopped. The client stays open. */
   stop(): Promise<void>;
 }
@@ -168,7 +166,6 @@ export function startControllerManager(options: ControllerManagerOptions): Contr
     });
     return {
       isLeader: () => !abort.signal.aborted,
-      leader: () => options.identity,
       stop: async () => {
         abort.abort(new Error('stopped'));
         await running;

@@ -13,7 +13,6 @@ import { TarParser } from './tar-parser.ts';
 export interface ArchiveFiles {
   /** the archive's name in messages */
   readonly fileName: string;
-  has(path: string): Promise<boolean>;
   open(path: string): Promise<Readable>;
   /** returns undefined if the file is absent */
   read(path: string): Promise<Buffer | undefined>;
@@ -46,10 +45,6 @@ abstract class Files implements ArchiveFiles {
 
   protected abstract locate(path: string): Promise<Extent | undefined>;
   abstract close(): Promise<void>;
-
-  async has(path: string): Promise<boolean> {
-    return (await this.locate(path)) !== undefined;
-  }
 
   async open(path: string): Promise<Readable> {
     const located = await this.locate(path);

@@ -4,7 +4,6 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { matcherOfSelector, type LabelMatcher } from '../../../api/meta/labels.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { StoredTimes } from '../../../base/time/stored-times.ts';
-import type { EventRecorder } from '../../../client/events.ts';
 import { deployments, pods, replicaSets } from '../../../client/resources.ts';
 import { keyOf, type Informer, type ResourceClient } from '../../../client/types.ts';
 import type { Requeue } from '../../../client/work-queue.ts';
@@ -59,7 +58,6 @@ class Rollouts {
   readonly #podOwners: Owners<ReplicaSet>;
   readonly #deploymentClient: ResourceClient<Deployment>;
   readonly #setClient: ResourceClient<ReplicaSet>;
-  readonly #recorder: EventRecorder;
   readonly #writer: RevisionWriter;
   readonly #written = new WrittenVersions();
 
@@ -72,11 +70,10 @@ class Rollouts {
     this.#podOwners = new Owners(this.#sets);
     this.#deploymentClient = client.resource(deployments);
     this.#setClient = client.resource(replicaSets);
-    this.#recorder = recorder('deployment-controller');
     this.#writer = new RevisionWriter({
       deployments: this.#deploymentClient,
       sets: this.#setClient,
-      recorder: this.#recorder,
+      recorder: recorder('deployment-controller'),
       written: this.#written,
       now: () => this.#now(),
     });
@@ -102,8 +99,6 @@ class Rollouts {
 
   async sync(deployment: Deployment): Promise<Requeue> {
     if (this.#writer.writtenDeployments.isStale(deployment)) return undefined;
-    const { matchLabels = {}, matchExpressions = [] } = deployment.spec?.selector ?? {};
-    if (Object.keys(matchLabels).length + matchExpressions.length === 0) return this.#refuseEmptySelector(deployment);
     const rollout = await this.#observe(deployment);
     // The cache does not show our last write yet. The watch event for that write will enqueue the Deployment again.
     if (all(rollout).some((set) => this.#written.isStale(set))) return undefined;
@@ -112,14 +107,6 @@ class Rollouts {
     if (current.deployment.spec?.paused) return this.#scale(current, true);
     if (isScalingEvent(current.deployment, all(current))) return this.#scale(current, false);
     return isRollingUpdate(current.deployment) ? this.#roll(current) : this.#recreate(current);
-  }
-
-  async #refuseEmptySelector(deployment: Deployment): Promise<void> {
-    const message = 'This deployment is selecting all pods. A non-empty selector is required.';
-    this.#recorder.event(deployments, deployment, 'Warning', 'SelectingAll', message);
-    const observedGeneration = deployment.metadata?.generation ?? 0;
-    if ((deployment.status?.observedGeneration ?? 0) >= observedGeneration) return;
-    await this.#writer.writeStatus(deployment, { ...deployment.status, observedGeneration });
   }
 
   async #observe(deployment: Deployment): Promise<Rollout> {
