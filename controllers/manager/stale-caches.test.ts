@@ -12,6 +12,7 @@ import {
   configMaps,
   endpoints,
   endpointSlices,
+  jobs,
   leases,
   namespaces,
   nodes,
@@ -21,11 +22,12 @@ import {
   serviceAccounts,
   services,
   pods,
+  replicaSets,
   resourceClaims,
 } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-store.ts';
-import { startCluster } from './testing/cluster.ts';
+import { startCluster, template, web } from './testing/cluster.ts';
 import type { ControllerManagerOptions } from './controller-manager.ts';
 
 async function start(test: Test, controller: string, settings?: ControllerManagerOptions['settings']) {
@@ -191,3 +193,39 @@ void t.test('an EndpointSlice is not created again because a later write fails',
   await eventually('both families have a slice', () => list(endpointSlices).length >= 2);
   test.equal(server.requests.filter((line) => /^POST .*\/endpointslices/.test(line)).length, 3);
 });
+
+void t.test('a Job stays while the cache lacks the extension of its TTL', async (test) => {
+  const { store, server, create, patch, freeze } = await start(test, 'ttl-after-finished-controller');
+  const path = '/apis/batch/v1/namespaces/default/jobs/done';
+  const conditions = [{ type: 'Complete', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
+  const reads = (): number => server.requests.filter((line) => line === `GET ${path}`).length;
+  server.intercept = (_, asked) => (asked === path ? new FakeStatus(500, 'InternalError', 'not now') : undefined);
+  create(jobs, { metadata: { name: 'done' }, spec: { ttlSecondsAfterFinished: 0 }, status: { conditions } });
+  await eventually('the cache has the Job', () => reads() > 0);
+  await freeze('/apis/batch/v1/jobs');
+  patch(jobs, 'done', { spec: { ttlSecondsAfterFinished: 2_000_000_000 } });
+  const before = reads();
+  await eventually('the Job is read again', () => reads() > before);
+  await sleep(200);
+  test.ok(store.find(jobs, 'default', 'done'));
+});
+
+for (const fate of ['being deleted', 'recreated']) {
+  void t.test(`a ReplicaSet adopts no pod while the cache does not show that it is ${fate}`, async (test) => {
+    const { store, server, create, freeze } = await start(test, 'replicaset-controller');
+    const finalizers = fate === 'recreated' ? [] : ['orphan'];
+    create(replicaSets, { ...web(0), metadata: { name: 'web', finalizers } });
+    await eventually('the set is synced', () => store.get(replicaSets, 'default', 'web').status !== undefined);
+    await freeze('/apis/apps/v1/replicasets');
+    store.delete(replicaSets, 'default', 'web', undefined);
+    if (fate === 'recreated') create(replicaSets, web(1));
+    const asked = server.requests.length;
+    const { metadata, spec } = template('web:1');
+    create(pods, { metadata: { ...metadata, name: 'orphan' }, spec });
+    await eventually('the set is read again', () =>
+      server.requests.slice(asked).includes('GET /apis/apps/v1/namespaces/default/replicasets/web'),
+    );
+    await sleep(200);
+    test.equal(store.get(pods, 'default', 'orphan').metadata?.ownerReferences, undefined);
+  });
+}

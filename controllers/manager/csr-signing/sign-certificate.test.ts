@@ -27,6 +27,16 @@ void t.test('OpenSSL finds the issuer of a certificate, whatever key identifier 
   }
 });
 
+void t.test('a request that its own key has not signed gets no certificate', async (t) => {
+  const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+  const newKeys = () => webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+  const keys = { publicKey: (await newKeys()).publicKey, privateKey: (await newKeys()).privateKey };
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({ name: 'CN=u', keys, signingAlgorithm });
+  const order = { request, usages: ['client auth'], seconds: 600, nowMs: Date.now() };
+  const ca = await TestCa.make();
+  await t.rejects(signCertificate(await ca.own(), order), /unable to verify certificate request signature/);
+});
+
 void t.test('alternative names are critical only in a certificate without a subject', async (t) => {
   const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);

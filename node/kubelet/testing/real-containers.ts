@@ -90,6 +90,22 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
     },
   );
 
+  await t.test('runAsNonRoot refuses a container that would run as root', async (t) => {
+    const asUser = (name: string, runAsUser?: number) => shell('true', { name, securityContext: { runAsUser } });
+    create('non-root', {
+      restartPolicy: 'Never',
+      securityContext: { runAsNonRoot: true },
+      containers: [asUser('by-image'), asUser('by-spec', 0)],
+    });
+    const waiting = () => get('non-root')?.status?.containerStatuses?.map(({ state }) => state?.waiting) ?? [];
+    const refused = () => waiting().filter((each) => each?.reason === 'CreateContainerConfigError');
+    await eventually('both containers are refused', () => refused().length === 2);
+    t.strictSame(
+      refused().map((each) => each?.message),
+      ['container has runAsNonRoot and image will run as root', "container's runAsUser breaks non-root policy"],
+    );
+  });
+
   const withoutImageVolumes = !runtime.mountsImages && 'needs containerd 2.1';
   await t.test('a volume can be an image', { skip: withoutImageVolumes }, async (t) => {
     create('image', {
