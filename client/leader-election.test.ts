@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Test } from 'tap';
 import { sleep, systemClock } from '../base/clock.ts';
+import { UserError } from '../base/user-error.ts';
 import { createKubeClient } from './kube-client.ts';
 import { startLeaderElection, type LeaderElector } from './leader-election.ts';
 import { leases } from './resources.ts';
@@ -42,6 +43,26 @@ async function cluster(test: Test, identities: string[], times = timing) {
   const leader = () => candidates.find((c) => leading.has(c.identity));
   return { candidates, leading, leader, lease, mostAtOnce: () => mostAtOnce };
 }
+
+void t.test('times that cannot work are refused as a mistake of the user', (test) => {
+  const wrong = [
+    [{ retryPeriodMs: 0 }, 'the retry period must be greater than 0'],
+    [{ leaseDurationMs: 1200 }, 'the lease duration must be greater than the renew deadline'],
+    [{ retryPeriodMs: 1000 }, 'the renew deadline must be greater than 1.2 times the retry period'],
+  ] as const;
+  for (const [times, why] of wrong) {
+    const options = {
+      client: {} as KubeClient,
+      namespace: 'kube-system',
+      name: 'x',
+      identity: 'a',
+      ...timing,
+      ...times,
+    };
+    test.throws(() => startLeaderElection(options, async () => {}), new UserError(`leader election: ${why}`));
+  }
+  test.end();
+});
 
 void t.test('one of several candidates leads and keeps renewing', async (test) => {
   const times = { leaseDurationMs: 5000, renewDeadlineMs: 4000, retryPeriodMs: 100 };

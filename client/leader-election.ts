@@ -2,6 +2,7 @@ import type { Lease, LeaseSpec } from '../api/types/coordination-v1.ts';
 import { rfc3339Micro, sleep, systemClock, type Clock } from '../base/clock.ts';
 import { silentLog, type Log } from '../base/log.ts';
 import { systemRandom, type Random } from '../base/random.ts';
+import { UserError } from '../base/user-error.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from './api-errors.ts';
 import { witnessCheckMs, waitForWitnessedRenewal, type LeaseWitness } from './lease-witness.ts';
 import { linkedAbort } from '../base/abort.ts';
@@ -109,13 +110,14 @@ class Campaign {
     this.#shortestMs = { duration: options.leaseDurationMs ?? 15_000, deadline: options.renewDeadlineMs ?? 10_000 };
     this.#retryMs = options.retryPeriodMs ?? 2_000;
     this.#renewMs = options.renewPeriodMs ?? this.#retryMs;
-    if (this.#durationMs <= this.#deadlineMs)
-      throw new Error('leader election: leaseDurationMs must be greater than renewDeadlineMs');
-    if (this.#deadlineMs <= this.#renewMs)
-      throw new Error('leader election: renewDeadlineMs must be greater than renewPeriodMs');
-    if (this.#deadlineMs <= this.#retryMs * jitterFactor) {
-      throw new Error(`leader election: renewDeadlineMs must be greater than retryPeriodMs * ${jitterFactor}`);
-    }
+    const refuse = (why: string): never => {
+      throw new UserError(`leader election: ${why}`);
+    };
+    if (this.#retryMs <= 0) refuse('the retry period must be greater than 0');
+    if (this.#durationMs <= this.#deadlineMs) refuse('the lease duration must be greater than the renew deadline');
+    if (this.#deadlineMs <= this.#retryMs * jitterFactor)
+      refuse(`the renew deadline must be greater than ${jitterFactor} times the retry period`);
+    if (this.#deadlineMs <= this.#renewMs) refuse('the renew deadline must be greater than the renew period');
   }
 
   get #durationMs(): number {

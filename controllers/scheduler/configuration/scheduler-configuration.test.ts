@@ -91,6 +91,12 @@ for (const [fields, message] of Object.entries(refused)) {
   });
 }
 
+void t.test('zero values of leaderElection stand for the defaults', (t) => {
+  const zeros = 'leaseDuration: 0s, renewDeadline: 0s, retryPeriod: 0s, resourceName: "", resourceNamespace: ""';
+  t.strictSame(read(`leaderElection: { ${zeros} }`).election, read('').election);
+  t.end();
+});
+
 void t.test('addedAffinity is decoded and validated at the start', (t) => {
   const profileWith = (affinity: string) =>
     read(`profiles: [{ pluginConfig: [{ name: NodeAffinity, args: { addedAffinity: { ${affinity} } } }] }]`).scheduling

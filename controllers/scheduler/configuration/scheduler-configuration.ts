@@ -28,13 +28,14 @@ const percentMax = 100;
 const secondMs = 1000;
 
 function readElection(section: Section): ElectionSettings {
+  // as in Kubernetes, 0s and '' stand for the default
   const election = {
     leaderElect: section.boolean('leaderElect', true),
-    leaseDurationMs: section.durationMs('leaseDuration', 15 * secondMs),
-    renewDeadlineMs: section.durationMs('renewDeadline', 10 * secondMs),
-    retryPeriodMs: section.durationMs('retryPeriod', 2 * secondMs),
-    leaseNamespace: section.text('resourceNamespace', 'kube-system'),
-    leaseName: section.text('resourceName', 'kube-scheduler'),
+    leaseDurationMs: section.durationMs('leaseDuration', 0) || 15 * secondMs,
+    renewDeadlineMs: section.durationMs('renewDeadline', 0) || 10 * secondMs,
+    retryPeriodMs: section.durationMs('retryPeriod', 0) || 2 * secondMs,
+    leaseNamespace: section.text('resourceNamespace', '') || 'kube-system',
+    leaseName: section.text('resourceName', '') || 'kube-scheduler',
   };
   section.oneOf('resourceLock', ['leases'] as const, 'leases');
   if (election.leaderElect && election.leaseDurationMs <= election.renewDeadlineMs)
