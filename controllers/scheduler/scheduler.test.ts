@@ -161,6 +161,12 @@ void t.test('a pod of higher priority preempts others, and the freed resources a
     },
   ]);
   t.equal(get('high').status?.nominatedNodeName, 'n1');
+  const placement = 'preemption: found a potential placement for pod on node n1, preempting 1 victims';
+  await eventually('an event names the node', () =>
+    (server.store.list(events, 'default') as { message?: string }[]).some(({ message }) =>
+      message?.endsWith(placement),
+    ),
+  );
   create('next', '3');
   await eventually('the next pod is refused', () => get('next').status?.conditions !== undefined);
   setFinalizers([]);

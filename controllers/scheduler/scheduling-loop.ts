@@ -54,6 +54,11 @@ const flushPeriodMs = 30_000;
 /** the number of decisions before the scheduler yields to the event loop */
 const decisionsPerTurn = 16;
 
+const preemptionText = (preemption: Preemption | string): string =>
+  typeof preemption === 'string'
+    ? preemption
+    : `found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`;
+
 /**
  * Chooses nodes for one pod or pod group at a time, and binds pods in the background. A scheduling decision never waits
  * for the API server, only for extenders.
@@ -277,7 +282,7 @@ export class SchedulingLoop {
     preemption: Preemption | string | undefined,
   ): KnownRefusal {
     const { cache, claims } = this.#options;
-    const text = typeof preemption === 'string' ? ` preemption: ${preemption}` : '';
+    const text = preemption === undefined ? '' : ` preemption: ${preemptionText(preemption)}`;
     const refusal = { message: message + text, wakenBy: queueingHintOf(info, plugins, cache, profile.filters) };
     const free = plugins.has(claims.name) ? claims.freeFor(info, cache.nodes) : undefined;
     this.#requests.add(this.#refuse(info.pod, refusal, typeof preemption === 'object' ? preemption : undefined, free));

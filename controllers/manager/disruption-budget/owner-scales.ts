@@ -1,3 +1,4 @@
+import { qualified } from '../../../api/meta/status.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { OwnerReference } from '../../../api/types/meta-v1.ts';
@@ -73,7 +74,7 @@ export class OwnerScales {
       if (!isPathNotFound(error)) return undefined;
       const { group } = parseGroupVersion(reference.apiVersion);
       const { resource } = await this.#served.resourceOf(group, reference.kind);
-      throw new Error(`${resource}.${group} does not implement the scale subresource`, { cause: error });
+      throw new Error(`${qualified({ group, resource })} does not implement the scale subresource`, { cause: error });
     }
   }
 }

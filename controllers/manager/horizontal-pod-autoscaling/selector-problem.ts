@@ -41,10 +41,10 @@ export class AutoscalerSelectors {
     const rivals = [...this.#known]
       .filter(([other]) => other.startsWith(namespace))
       .filter(([, matcher]) => pods.some(({ metadata }) => matcher.matches(metadata?.labels)))
-      .map(([other]) => `{${other.slice(namespace.length)} ${namespace.slice(0, -1)}}`)
+      .map(([other]) => other)
       .sort();
     if (rivals.length < 2) return undefined;
-    const why = `pods by selector ${selector} are controlled by multiple HPAs: [${rivals.join(' ')}]`;
+    const why = `pods by selector ${selector} are controlled by more than one HPA (e.g. [${rivals.slice(0, 2).join(' ')}])`;
     return { event: 'AmbiguousSelector', why, condition: { reason: 'AmbiguousSelector', message: why } };
   }
 }
