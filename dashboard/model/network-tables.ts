@@ -15,7 +15,7 @@ function endpointRows(namespace: string, slices: readonly EndpointSlice[]): Rela
   const rows = slices.flatMap(({ endpoints, ports }) =>
     (endpoints ?? []).map(({ addresses, conditions, targetRef, nodeName = '' }): RelatedRow => {
       const state = conditions?.terminating ? 'terminating' : conditions?.ready === false ? 'not ready' : 'ready';
-      const portsText = (ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`).join(', ');
+      const portsText = (ports ?? []).map(({ port = 'any', protocol }) => `${port}/${protocol}`).join(', ');
       return {
         level: state === 'ready' ? 'good' : 'wait',
         title: addresses.join(', '),
