@@ -215,7 +215,7 @@ for (const fate of ['being deleted', 'recreated']) {
     const { store, server, create, freeze } = await start(test, 'replicaset-controller');
     const finalizers = fate === 'recreated' ? [] : ['orphan'];
     create(replicaSets, { ...web(0), metadata: { name: 'web', finalizers } });
-    await eventually('the set is synced', () => store.get(replicaSets, 'default', 'web').status !== undefined);
+    await eventually('the set is synced', () => 'status' in store.get(replicaSets, 'default', 'web'));
     await freeze('/apis/apps/v1/replicasets');
     store.delete(replicaSets, 'default', 'web', undefined);
     if (fate === 'recreated') create(replicaSets, web(1));
