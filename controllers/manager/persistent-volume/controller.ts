@@ -78,13 +78,6 @@ export function persistentVolumeController(context: ControllerContext): Controll
   const volumes = informers.informer(persistentVolumes).lister;
   const classes = informers.informer(storageClasses).lister;
 
-  const view = (): StorageView => ({
-    volumes: volumes.list(),
-    volume: (name) => volumes.get(name),
-    claim: (name, namespace) => claims.get(name, namespace),
-    storageClass: (name) => classes.get(name),
-    defaultClass: defaultStorageClassOf(classes.list()),
-  });
   const waitingClaims = (): string[] =>
     claims.list().flatMap((claim) => (claim.status?.phase === 'Bound' ? [] : keyOf(claim)));
   const carryOut = async (about: KubeObject, ref: ResourceRef, { volume, claim, event }: Binding): Promise<void> => {
@@ -131,13 +124,19 @@ export function persistentVolumeController(context: ControllerContext): Controll
         const volume = volumes.get(name);
         if (!volume) return undefined;
         const claim = await claimOf(volume);
-        await carryOut(volume, persistentVolumes, planVolume(volume, { ...view(), claim: () => claim }));
+        await carryOut(volume, persistentVolumes, planVolume(volume, claim));
         return claim && !isCached(claim, claims) ? retryUnseen : undefined;
       }
       const claim = claims.get(name, namespace);
       if (!claim) return undefined;
       const volume = await volumeOf(claim);
-      return carryOut(claim, persistentVolumeClaims, planClaim(claim, { ...view(), volume: () => volume }));
+      const view: StorageView = {
+        volumes: volumes.list(),
+        volume: () => volume,
+        storageClass: (className) => classes.get(className),
+        defaultClass: defaultStorageClassOf(classes.list()),
+      };
+      return carryOut(claim, persistentVolumeClaims, planClaim(claim, view));
     },
   });
 }

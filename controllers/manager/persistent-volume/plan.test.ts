@@ -37,14 +37,9 @@ const classes: StorageClass[] = [
   { metadata: { name: 'later' }, provisioner: 'example.com/disk', volumeBindingMode: 'WaitForFirstConsumer' },
   { metadata: { name: 'static' }, provisioner: 'kubernetes.io/no-provisioner', volumeBindingMode: 'Immediate' },
 ];
-const view = (
-  volumes: PersistentVolume[],
-  claims: PersistentVolumeClaim[] = [],
-  defaultClass?: string,
-): StorageView => ({
+const view = (volumes: PersistentVolume[], defaultClass?: string): StorageView => ({
   volumes,
   volume: (name) => volumes.find(({ metadata }) => metadata?.name === name),
-  claim: (name) => claims.find(({ metadata }) => metadata?.name === name),
   storageClass: (name) => classes.find(({ metadata }) => metadata?.name === name),
   defaultClass,
 });
@@ -136,7 +131,7 @@ void t.test('planClaim updates the volume and the claim as Kubernetes does, then
   const { volume: held, claim: holding } = first;
   if (!held || !holding) throw new Error('not bound');
   t.strictSame(planClaim(holding, view([held])), { volume: held, claim: holding });
-  t.strictSame(planVolume(held, view([held], [holding])).volume, held);
+  t.strictSame(planVolume(held, holding).volume, held);
   t.end();
 });
 
@@ -186,7 +181,7 @@ void t.test('planClaim reports why a claim waits', (t) => {
     { [storageProvisioner]: 'example.com/disk' },
     'a claim with a selected node gets the provisioner annotation',
   );
-  const unclassed = planClaim(claim({ storageClassName: undefined }), view([], [], 'now'));
+  const unclassed = planClaim(claim({ storageClassName: undefined }), view([], 'now'));
   t.equal(unclassed.claim?.spec?.storageClassName, 'now', 'a claim without a class gets the default class');
   t.end();
 });
@@ -231,11 +226,11 @@ void t.test('planVolume derives a volume’s phase from its claim and its reclai
     ['provisioned for a claim that is bound to another volume', held(dynamic), [elsewhere], 'Released'],
   ];
   for (const [title, object, claims, phase, event] of cases) {
-    const plan = planVolume(object, view([object], claims));
+    const plan = planVolume(object, claims[0]);
     t.equal(plan.volume?.status?.phase, phase, title);
     t.equal(plan.event?.reason, event, title);
   }
-  const freed = planVolume(held({ annotations: { [boundByController]: 'yes' } }), view([], [elsewhere])).volume;
+  const freed = planVolume(held({ annotations: { [boundByController]: 'yes' } }), elsewhere).volume;
   t.equal(freed?.spec?.claimRef, undefined);
   t.end();
 });

@@ -29,7 +29,6 @@ export interface Binding {
 export interface StorageView {
   readonly volumes: readonly PersistentVolume[];
   volume(name: string): PersistentVolume | undefined;
-  claim(name: string, namespace: string): PersistentVolumeClaim | undefined;
   storageClass(name: string): StorageClass | undefined;
   /** the class for claims without one; undefined if there is no default */
   readonly defaultClass: string | undefined;
@@ -192,13 +191,12 @@ function release(volume: PersistentVolume): Binding {
 
 /**
  * Plans the next step for a volume. Plans nothing while the volume's claim is being bound, because `planClaim`
- * completes the binding.
+ * completes the binding. `claim` is the claim that the volume's `claimRef` names, if it exists.
  */
-export function planVolume(volume: PersistentVolume, view: StorageView): Binding {
+export function planVolume(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): Binding {
   const ref = volume.spec?.claimRef;
   // the volume is free, or pre-bound: its claimRef names a claim but has no uid yet
   if (!ref?.uid) return { volume: volumeInPhase(volume, 'Available') };
-  const claim = view.claim(ref.name ?? '', ref.namespace ?? '');
   if (claim === undefined || claim.metadata?.uid !== ref.uid) return release(volume);
   if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata?.name) {
     return isClaimBound(claim) ? { volume: volumeInPhase(volume, 'Bound') } : {};
