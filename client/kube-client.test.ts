@@ -36,6 +36,7 @@ void t.test('client creates, reads, changes and deletes', async (test) => {
   await test.rejects(resource.update(created), { code: 409, reason: 'Conflict' });
   test.hasStrict(await resource.patch('a', 'merge', { data: { y: '3' } }, 'n'), { data: { x: '2', y: '3' } });
   await resource.delete('a', 'n');
+  await test.rejects(resource.delete('', 'n'), { message: /without a name/ });
   await test.rejects(resource.get('a', 'n'), { name: 'ApiError', code: 404, reason: 'NotFound' });
 });
 

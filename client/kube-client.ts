@@ -154,6 +154,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async delete(name: string, namespace = '', options?: DeleteOptions): Promise<T | Status> {
+    if (name === '') throw new Error('cannot delete an object without a name'); // the path would name the whole collection
     return (await this.#send('DELETE', this.#path(namespace, name), deleteBody(options))) as T | Status;
   }
 
