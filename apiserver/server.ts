@@ -102,7 +102,7 @@ function createCatalog(storages: Storages, objects: () => ObjectStore, egress: E
   return new ResourceCatalog(source);
 }
 
-/** Returns the Node authorizer's data from the watch caches: pods, PVs, VolumeAttachments and ResourceSlices. */
+/** Returns the Node authorizer's data from the watch caches. */
 const cachedNodePaths = (storages: Storages): NodePaths =>
   new CachedNodePaths((resource) => {
     const entry = entries.find((each) => each.info.resource === resource && isStoredVersion(each));

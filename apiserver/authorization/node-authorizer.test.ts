@@ -1,6 +1,5 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
-import type { VolumeAttachment } from '../../api/types/storage-v1.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import { requestInfo } from '../testing/fake-context.ts';
@@ -35,17 +34,22 @@ graph.setVolume({
     csi: { driver: 'd', volumeHandle: 'h', nodePublishSecretRef: { namespace: 'storage', name: 'key' } },
   },
 });
-graph.setAttachment({ metadata: { name: 'va' }, spec: { nodeName: 'n1' } } as VolumeAttachment);
+graph.setDirect('attachment', '', 'va', 'n1');
+graph.setDirect('certificate', 'default', 'mine', 'n1');
+graph.setDirect('certificate', 'default', 'theirs', 'n2');
 
 const authorizer = nodeAuthorizer({ has: (...asked) => Promise.resolve(graph.has(...asked)) });
 const node: User = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] };
 const can = (verb: string, resource: string, more: Partial<RequestInfo> = {}): RequestInfo =>
   requestInfo({ verb, resource, namespace: 'default', ...more });
 const cluster = { namespace: '' };
+const getCertificate = (name: string): RequestInfo =>
+  can('get', 'podcertificaterequests', { group: 'certificates.k8s.io', name });
 
 const allowed: [title: string, info: RequestInfo][] = [
   ['a secret that is mounted', can('get', 'secrets', { name: 'mounted' })],
   ['a watch of a mounted secret', can('watch', 'secrets', { name: 'mounted' })],
+  ['a certificate request of its own', getCertificate('mine')],
   ['a pull secret', can('get', 'secrets', { name: 'pull' })],
   ['a ConfigMap that supplies env variables', can('get', 'configmaps', { name: 'settings' })],
   ['a claim', can('get', 'persistentvolumeclaims', { name: 'data' })],
@@ -61,6 +65,11 @@ const allowed: [title: string, info: RequestInfo][] = [
 
 const nothing = "no relationship found between node 'n1' and this object";
 const refused: [title: string, info: RequestInfo, reason: string][] = [
+  [
+    'another node’s certificate request',
+    getCertificate('theirs'),
+    "no relationship found between node 'n1' and this object",
+  ],
   ['a secret of another node', can('get', 'secrets', { name: 'theirs' }), nothing],
   ['a same-named secret in another namespace', can('get', 'secrets', { namespace: 'x', name: 'mounted' }), nothing],
   ['a secret of a mirror pod', can('get', 'secrets', { name: 'stolen' }), nothing],

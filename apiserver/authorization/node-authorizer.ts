@@ -92,9 +92,10 @@ const slice: Rule = (node, info, paths) => {
   return no('can only list/watch/deletecollection resourceslices with nodeName field selector');
 };
 
-const podCertificate: Rule = (node, info) => {
+const podCertificate: Rule = (node, info, paths) => {
   if (info.subresource !== '') return no('nodes may not access the status subresource of PodCertificateRequests');
   if (info.verb === 'create') return yes; // NodeRestriction checks the details
+  if (info.verb === 'get') return related(node, 'certificate', info, paths);
   if (info.verb !== 'list' && info.verb !== 'watch') return no(`nodes may not ${info.verb} podcertificaterequests`);
   if (selectsNode(info, node)) return yes;
   return no('can only list/watch podcertificaterequests with nodeName field selector');

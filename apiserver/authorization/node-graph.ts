@@ -3,24 +3,15 @@
  *
  *     secret, configmap, service account, claim, resource claim ──▶ pod ──▶ node
  *     secret ──▶ volume ──▶ claim ──▶ pod ──▶ node
- *     volume attachment, resource slice ──▶ node
+ *     volume attachment, resource slice, pod certificate request ──▶ node
  */
 import { podReferences } from '../../api/pods/pod-references.ts';
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.ts';
-import type { ResourceSlice } from '../../api/types/resource-v1.ts';
-import type { VolumeAttachment } from '../../api/types/storage-v1.ts';
 import { mirrorAnnotation } from '../../api/validation/pod-annotations.ts';
 
-export type GraphKind =
-  | 'pod'
-  | 'secret'
-  | 'configmap'
-  | 'claim'
-  | 'volume'
-  | 'account'
-  | 'resourceclaim'
-  | 'attachment'
-  | 'slice';
+/** The kinds whose objects name their node in `spec.nodeName`. */
+export type DirectKind = 'attachment' | 'slice' | 'certificate';
+export type GraphKind = DirectKind | 'pod' | 'secret' | 'configmap' | 'claim' | 'volume' | 'account' | 'resourceclaim';
 
 const idOf = (kind: GraphKind, namespace: string, name: string): string => `${kind}:${namespace}/${name}`;
 
@@ -134,18 +125,13 @@ export class NodeGraph {
     this.#volumes.delete(name);
   }
 
-  setAttachment({ metadata, spec }: VolumeAttachment): void {
-    this.#direct.set(idOf('attachment', '', metadata?.name ?? ''), spec.nodeName);
+  setDirect(kind: DirectKind, namespace: string, name: string, node: string | undefined): void {
+    if (node) this.#direct.set(idOf(kind, namespace, name), node);
+    else this.removeDirect(kind, namespace, name);
   }
 
-  setSlice({ metadata, spec }: ResourceSlice): void {
-    const id = idOf('slice', '', metadata?.name ?? '');
-    if (spec.nodeName) this.#direct.set(id, spec.nodeName);
-    else this.#direct.delete(id);
-  }
-
-  removeDirect(kind: 'attachment' | 'slice', name: string): void {
-    this.#direct.delete(idOf(kind, '', name));
+  removeDirect(kind: DirectKind, namespace: string, name: string): void {
+    this.#direct.delete(idOf(kind, namespace, name));
   }
 
   /** Removes all pods before a relist. */
@@ -161,14 +147,14 @@ export class NodeGraph {
     this.#volumesBySecret.clear();
   }
 
-  clearDirect(kind: 'attachment' | 'slice'): void {
+  clearDirect(kind: DirectKind): void {
     for (const id of this.#direct.keys()) if (id.startsWith(`${kind}:`)) this.#direct.delete(id);
   }
 
   /** True if anything on the node needs the object. */
   has(node: string, kind: GraphKind, namespace: string, name: string): boolean {
     const id = idOf(kind, kind === 'volume' || kind === 'attachment' || kind === 'slice' ? '' : namespace, name);
-    if (kind === 'attachment' || kind === 'slice') return this.#direct.get(id) === node;
+    if (this.#direct.has(id)) return this.#direct.get(id) === node;
     if (kind === 'volume') return this.#hasVolume(node, name);
     if (this.#uses.has(id, node)) return true;
     if (kind !== 'secret') return false;

@@ -67,3 +67,22 @@ void t.test('a kubelet cannot gain permissions through pods, labels or evictions
     t.match(answer.json['message'], message);
   }
 });
+
+void t.test('a kubelet can write only the ResourceSlices of its node', async (t) => {
+  const served = await startTestServer();
+  t.teardown(() => served.stop());
+  const kubelet = await served.clientFor('O=system:nodes,CN=system:node:n1');
+  const slices = '/apis/resource.k8s.io/v1/resourceslices';
+  const slice = (nodeName: string) => ({
+    metadata: { name: nodeName },
+    spec: { driver: 'a.example.com', pool: { name: 'p', resourceSliceCount: 1 }, nodeName },
+  });
+  const status = async (method: string, path: string, body?: object): Promise<number> =>
+    (await kubelet.request(method, slices + path, { body })).status;
+  t.equal(await status('POST', '', slice('n1')), 201);
+  t.equal(await status('POST', '', slice('n2')), 403);
+  t.equal((await served.admin.request('POST', slices, { body: slice('n2') })).status, 201);
+  t.equal(await status('DELETE', '/n2'), 403);
+  t.equal(await status('DELETE', ''), 403);
+  t.equal(await status('DELETE', '/n1'), 200);
+});

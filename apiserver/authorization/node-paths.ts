@@ -1,8 +1,6 @@
-import type { ResourceSlice } from '../../api/types/resource-v1.ts';
-import type { VolumeAttachment } from '../../api/types/storage-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CacheFollower, type DerivedIndex, type FollowedCache } from '../storage/cache-follower.ts';
-import { NodeGraph, type GraphKind } from './node-graph.ts';
+import { NodeGraph, type DirectKind, type GraphKind } from './node-graph.ts';
 
 /** Reports whether a node may access an object, such as a Secret that one of its pods uses. */
 export interface NodePaths {
@@ -15,14 +13,22 @@ export interface GraphSource {
   catchUp(): Promise<boolean>;
 }
 
-type Watched = 'pods' | 'persistentvolumes' | 'volumeattachments' | 'resourceslices';
+type Watched = 'pods' | 'persistentvolumes' | 'volumeattachments' | 'resourceslices' | 'podcertificaterequests';
 
 const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? '';
+const namespaceOf = ({ metadata }: KubeObject): string => metadata?.namespace ?? '';
+const nodeOf = (object: KubeObject): string | undefined => (object['spec'] as { nodeName?: string }).nodeName;
+
+const direct = (graph: NodeGraph, kind: DirectKind): DerivedIndex => ({
+  set: (object) => graph.setDirect(kind, namespaceOf(object), nameOf(object), nodeOf(object)),
+  remove: (object) => graph.removeDirect(kind, namespaceOf(object), nameOf(object)),
+  clear: () => graph.clearDirect(kind),
+});
 
 const handlersFor = (graph: NodeGraph): Readonly<Record<Watched, DerivedIndex>> => ({
   pods: {
     set: (pod) => graph.setPod(pod),
-    remove: (pod) => graph.removePod(pod.metadata?.namespace ?? '', nameOf(pod)),
+    remove: (pod) => graph.removePod(namespaceOf(pod), nameOf(pod)),
     clear: () => graph.clearPods(),
   },
   persistentvolumes: {
@@ -30,16 +36,9 @@ const handlersFor = (graph: NodeGraph): Readonly<Record<Watched, DerivedIndex>> 
     remove: (volume) => graph.removeVolume(nameOf(volume)),
     clear: () => graph.clearVolumes(),
   },
-  volumeattachments: {
-    set: (attachment) => graph.setAttachment(attachment as unknown as VolumeAttachment),
-    remove: (attachment) => graph.removeDirect('attachment', nameOf(attachment)),
-    clear: () => graph.clearDirect('attachment'),
-  },
-  resourceslices: {
-    set: (slice) => graph.setSlice(slice as unknown as ResourceSlice),
-    remove: (slice) => graph.removeDirect('slice', nameOf(slice)),
-    clear: () => graph.clearDirect('slice'),
-  },
+  volumeattachments: direct(graph, 'attachment'),
+  resourceslices: direct(graph, 'slice'),
+  podcertificaterequests: direct(graph, 'certificate'),
 });
 
 /** Keeps the graph in sync with the watch cache of one resource, such as pods. */
