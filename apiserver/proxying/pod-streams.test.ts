@@ -26,3 +26,12 @@ void t.test('an invalid frame in an exec to an unreachable node closes only that
   await new Promise((resolve) => client.once('close', resolve));
   t.equal((await admin.request('GET', '/readyz')).status, 200);
 });
+
+void t.test('nodes/proxy refuses another port than the kubelet’s if it cannot check the node’s address', async (t) => {
+  const { admin, stop } = await startTestServer();
+  t.teardown(stop);
+  // the resolver refuses this name without a query
+  const status = { addresses: [{ type: 'Hostname', address: 'a..b' }] };
+  await admin.request('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' }, status } });
+  t.equal((await admin.request('GET', '/api/v1/nodes/n:81/proxy/')).status, 400);
+});

@@ -2,6 +2,7 @@
 import { readyEndpoints, slicesOf } from '../egress/service-endpoints.ts';
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP, isIPv6 } from 'node:net';
+import { messageOf } from '../../base/message-of.ts';
 import { newBadRequest, newNotFound, newServiceUnavailable, type StatusError } from '../../api/meta/status.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
@@ -154,7 +155,9 @@ export async function nodeTarget(request: ResourceRequest): Promise<ProxyTarget>
   }
   // Allow ports other than the kubelet's only if the node's address is not loopback, link-local or the like. Otherwise
   // clients could reach this machine's loopback ports.
-  const addresses = await lookup(location.host, { all: true }).catch(() => []);
+  const addresses = await lookup(location.host, { all: true }).catch((error: unknown) => {
+    throw newBadRequest(messageOf(error));
+  });
   if (!addresses.every(({ address }) => isPodAddress(address))) throw newBadRequest('address not allowed');
   return { scheme, authority: hostPort(location.host, port), isKubelet: false };
 }
