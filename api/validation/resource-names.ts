@@ -33,7 +33,7 @@ export const isHugePages = (name: string): boolean => name.startsWith('hugepages
 const isQuotaHugePages = (name: string): boolean => /^(requests\.)?hugepages-/.test(name);
 /** True for names without a domain prefix, and for names in the kubernetes.io domain. */
 export const isNativeResource = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
-const isExtended = (name: string): boolean =>
+export const isExtended = (name: string): boolean =>
   !isNativeResource(name) && !name.startsWith('requests.') && isQualifiedName(`requests.${name}`).length === 0;
 export const mayOvercommit = (name: string): boolean => isNativeResource(name) && !isHugePages(name);
 /** True for resources whose quantities must be integers. */

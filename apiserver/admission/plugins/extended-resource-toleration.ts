@@ -1,10 +1,7 @@
 import { mainAndInit } from '../../../api/pods/containers.ts';
-import type { Pod, Toleration } from '../../../api/types/core-v1.ts';
-import { isFor } from '../admission.ts';
+import { isExtended } from '../../../api/validation/resource-names.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
-
-const isExtended = (name: string): boolean =>
-  name.includes('/') && !name.includes('kubernetes.io/') && !name.startsWith('requests.');
 
 /**
  * Adds a toleration for each extended resource that a pod requests, such as `example.com/gpu`. Administrators can taint
@@ -14,18 +11,17 @@ export const extendedResourceToleration: AdmissionPlugin = {
   name: 'ExtendedResourceToleration',
   resources: ['pods'],
   mutate(request) {
-    if (request.operation === 'DELETE' || request.subresource !== '' || !isFor(request, '', 'pods')) return;
+    if (request.operation === 'DELETE' || request.subresource !== '') return;
     const { spec } = request.object as unknown as Pod;
     if (spec === undefined) return;
     const containers = mainAndInit(spec);
     const names = new Set(containers.flatMap(({ resources }) => Object.keys(resources?.requests ?? {})));
     for (const key of [...names].filter(isExtended).sort()) {
-      const own: Toleration = { key, operator: 'Exists', effect: 'NoSchedule' };
-      const others = (spec.tolerations ?? []).filter(
-        (toleration) =>
-          toleration.key !== key || toleration.operator !== 'Exists' || toleration.effect !== 'NoSchedule',
+      const tolerations = (spec.tolerations ??= []);
+      const has = tolerations.some(
+        (own) => own.key === key && own.operator === 'Exists' && own.effect === 'NoSchedule',
       );
-      spec.tolerations = [...others, own];
+      if (!has) tolerations.push({ key, operator: 'Exists', effect: 'NoSchedule' });
     }
   },
 };

@@ -51,11 +51,12 @@ void t.test('LimitPodHardAntiAffinityTopology allows only the hostname as topolo
 
 void t.test('ExtendedResourceToleration adds a toleration for each requested extended resource', async (t) => {
   const requests = { cpu: '1', 'example.com/gpu': '1', 'a.example.com/b': '1' };
-  const request = admissionRequest('pods', pod({ containers: [{ name: 'c', resources: { requests } }] }));
+  const tolerations = [{ key: 'example.com/gpu', operator: 'Exists', effect: 'NoSchedule' }];
+  const request = admissionRequest('pods', pod({ containers: [{ name: 'c', resources: { requests } }], tolerations }));
   await admit(extendedResourceToleration, request);
   t.strictSame((request.object['spec'] as { tolerations?: object[] }).tolerations, [
-    { key: 'a.example.com/b', operator: 'Exists', effect: 'NoSchedule' },
     { key: 'example.com/gpu', operator: 'Exists', effect: 'NoSchedule' },
+    { key: 'a.example.com/b', operator: 'Exists', effect: 'NoSchedule' },
   ]);
 });
 
