@@ -15,12 +15,17 @@ const pod = (name: string, nodeName: string) => ({
   metadata: { name, namespace: 'default', uid: `${name}-uid` },
   spec: {
     nodeName,
+    serviceAccountName: 'default',
     containers: [{ name: 'c' }],
     volumes: [
       {
         name: 'v',
         projected: {
-          sources: [{ serviceAccountToken: { path: 't', audience: 'vault' } }, { serviceAccountToken: { path: 'u' } }],
+          sources: [
+            { serviceAccountToken: { path: 't', audience: 'vault' } },
+            { serviceAccountToken: { path: 'u' } },
+            { podCertificate: { signerName: 'example.com/s' } },
+          ],
         },
       },
     ],
@@ -30,6 +35,10 @@ const pod = (name: string, nodeName: string) => ({
 const store = new FakeStore();
 store.objects.set('/nodes', [{ metadata: { name: 'n1', uid: 'u1' } }]);
 store.objects.set('/pods', [pod('mine', 'n1'), pod('other', 'n2')]);
+store.objects.set(
+  '/serviceaccounts',
+  ['default', 'other'].map((name) => ({ metadata: { name, namespace: 'default', uid: `${name}-uid` } })),
+);
 const plugin = nodeRestriction(store, nobody);
 type Parts = Parameters<typeof admissionRequest>[2];
 const run = (resource: string, object: object, parts: Parts = {}): Promise<void> =>
@@ -42,6 +51,21 @@ const token = (name: string, spec: object = {}) => ({
 });
 const lease = 'coordination.k8s.io/leases';
 const forToken = { subresource: 'token' };
+
+const certificates = 'certificates.k8s.io/podcertificaterequests';
+const certificate = (spec: object = {}) => ({
+  metadata: { name: 'r' },
+  spec: {
+    signerName: 'example.com/s',
+    nodeName: 'n1',
+    nodeUID: 'u1',
+    podName: 'mine',
+    podUID: 'mine-uid',
+    serviceAccountName: 'default',
+    serviceAccountUID: 'default-uid',
+    ...spec,
+  },
+});
 
 const allowed: [title: string, resource: string, object: object, parts?: Parts][] = [
   ['a mirror pod of its own', 'pods', mirror()],
@@ -56,6 +80,7 @@ const allowed: [title: string, resource: string, object: object, parts?: Parts][
     forToken,
   ],
   ['the status of a pod of its own', 'pods', pod('mine', 'n1'), { old: pod('mine', 'n1'), subresource: 'status' }],
+  ['a certificate for a pod of its own', certificates, certificate()],
   ['a request from a user that is not a node', 'pods', pod('x', 'n2'), { user: { name: 'u', groups: [] } }],
 ];
 
@@ -195,5 +220,26 @@ void t.test('NodeRestriction refuses a node user with an empty node name', async
   const nameless = { name: 'system:node:', groups: ['system:nodes'] };
   await t.rejects(run('pods', mirror(), { user: nameless }), {
     message: 'pods "p" is forbidden: could not determine node from user "system:node:"',
+  });
+});
+
+void t.test('a kubelet gets certificates and tokens only for the current pods and accounts of its node', async (t) => {
+  const specs: [spec: object, message: RegExp][] = [
+    [{ nodeName: 'n2' }, /which is not the requesting node "n1"$/],
+    [{ nodeUID: 'old' }, /names node UID "old"/],
+    [{ podUID: 'old' }, /names pod UID "old"/],
+    [{ serviceAccountUID: 'old' }, /names service account UID "old"/],
+    [{ podName: 'gone' }, /pod "gone" named in the PodCertificateRequest is missing$/],
+    [{ podName: 'other', podUID: 'other-uid' }, /is not running on node "n1"/],
+    [{ serviceAccountName: 'other', serviceAccountUID: 'other-uid' }, /differs from running pod/],
+    [{ signerName: 'example.com/other' }, /does not mount a podCertificate projected volume/],
+  ];
+  for (const [spec, message] of specs) await t.rejects(run(certificates, certificate(spec)), { message });
+  const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'mine', uid: 'old' };
+  await t.rejects(run('serviceaccounts', token('mine', { boundObjectRef }), forToken), {
+    message: /does not match the UID in record/,
+  });
+  await t.rejects(run('serviceaccounts', token('mine', { audiences: ['vault', 'other'] }), forToken), {
+    message: /0 or 1 audiences$/,
   });
 });

@@ -197,3 +197,13 @@ void t.test('PodSecurity admits any pod in an exempt namespace, and warns that t
     'namespace "default" is exempt from Pod Security, and the policy (enforce=baseline:latest) will be ignored',
   ]);
 });
+
+void t.test('PodSecurity checks a new ephemeral container', async (t) => {
+  const store = await storeWith({ [label('enforce')]: 'baseline' });
+  const ephemeralContainers = [{ name: 'e', image: 'i', securityContext: { privileged: true } }];
+  const request = admissionRequest('pods', pod({ ephemeralContainers }), {
+    old: pod({}),
+    subresource: 'ephemeralcontainers',
+  });
+  await t.rejects(admit(podSecurity(store), request), { message: /privileged \(container "e"/ });
+});
