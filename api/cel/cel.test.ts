@@ -9,6 +9,7 @@ import { shapeOf, structsOf, type SchemaNode } from './schema-shape.ts';
 import { valueOf } from './schema-values.ts';
 import { parseDuration } from './time-text.ts';
 import { dynType } from './types.ts';
+import { FieldsObject } from './values.ts';
 
 const environment = kubernetesEnvironment.withVariables({ object: dynType });
 const object = {
@@ -67,6 +68,12 @@ void t.test('evaluate returns the same results as cel-go', async (t) => {
     ['string(timestamp("2020-01-01T12:00:00+02:00") + duration("1h"))', '2020-01-01T13:00:00+02:00'],
     ['["bb", "a", "ccc"].sortBy(text, -text.size())', ['ccc', 'bb', 'a']],
     ['dyn([0.5, 1.5]).sum()', 2],
+    ['[isIP("::01.2.3.4"), isIP("1.2.3.04"), isIP("0001::1")]', [false, false, true]],
+    ['optional.ofNonZeroValue(optional.none()).hasValue()', true],
+    ['double(object.spec.name.replace("web", "1e999"))', "error: type conversion error from 'string' to 'double'"],
+    ['"%s".format([["\\x01"]])', '["\\x01"]'],
+    ['url("mailto:a@b").getEscapedPath()', ''],
+    ['url("/?a=1&a=x+y&b=%zz&c;d&e=%ff").getQuery()', { a: ['1', 'x y'], e: ['\ufffd'] }],
     ['duration("61s").getMilliseconds()', 61_000],
     ['url("https://a.org/x y?b=c d#e").getEscapedPath()', '/x%20y'],
     ['dyn(2.0) in [1, 2] && !("a" in []) && object.spec.name in ["web", "api"]', true],
@@ -299,4 +306,9 @@ void t.test('long strings are processed in linear time', (t) => {
   });
   t.ok(ms < 10_000);
   t.end();
+});
+
+void t.test('has() is false for a field that an object does not know', async (t) => {
+  const object = new FieldsObject(dynType, new Map([['a', 1n]]));
+  t.hasStrict(evaluate(compiled('has(object.a) && !has(object.b)'), { object }), { value: true });
 });

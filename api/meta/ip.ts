@@ -15,7 +15,8 @@ export const isMapped = (ip: IpAddress | undefined): boolean =>
 export const ipFamily = (text: string): 'IPv4' | 'IPv6' | undefined =>
   isIpv4(text) ? 'IPv4' : isIpv6(text) ? 'IPv6' : undefined;
 
-const leadingZero = (text: string): boolean => /(?:^|\.)0[0-9]/.test(text);
+/** True if a dotted part has a leading zero, as in `010.0.0.1` or `::01.2.3.4`. The groups of IPv6 may have them. */
+export const hasLeadingZero = (text: string): boolean => /(?:^|:)0\d+\.|\.0\d/.test(text);
 
 /** `unchanged` holds the old object's values. They are accepted even if today's stricter rules would refuse them. */
 export function validateIp(text: string, path: string, unchanged?: ReadonlySet<string>): FieldError[] {
@@ -25,7 +26,7 @@ export function validateIp(text: string, path: string, unchanged?: ReadonlySet<s
     return [invalid(path, text, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')];
   }
   const errors: FieldError[] = [];
-  if (leadingZero(text)) errors.push(invalid(path, text, 'must not have leading 0s'));
+  if (hasLeadingZero(text)) errors.push(invalid(path, text, 'must not have leading 0s'));
   if (isMapped(ip)) errors.push(invalid(path, text, 'must not be an IPv4-mapped IPv6 address'));
   return errors;
 }
@@ -46,7 +47,7 @@ export function validateCidr(text: string, path: string, unchanged?: ReadonlySet
   }
   const { ip, bits } = parsed;
   const [address = '', length = ''] = text.split('/');
-  if (leadingZero(address) || /^0[0-9]/.test(length)) {
+  if (hasLeadingZero(address) || /^0[0-9]/.test(length)) {
     return [invalid(path, text, 'must not have leading 0s in IP or prefix length')];
   }
   if (isMapped(ip)) return [invalid(path, text, 'must not have an IPv4-mapped IPv6 address')];

@@ -47,9 +47,7 @@ export const selectField = (target: CelValue, field: string): CelValue => {
 /** `has(target.field)`. It is false for scalars and for null, such as `oldObject` in a create request. */
 export const testField = (target: CelValue, field: string): boolean => {
   if (target instanceof CelOptional) return target.value !== undefined && testField(target.value, field);
-  if (target instanceof CelObject) {
-    if (target.get(field) === undefined) throw noSuchKey(field);
-    return target.has(field);
-  }
+  // `get` evaluates a policy's variable, so that its error is not lost
+  if (target instanceof CelObject) return target.get(field) !== undefined && target.has(field);
   return find(target, field) !== undefined;
 };

@@ -71,7 +71,9 @@ const stringToDouble = (text: string): number => {
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity;
   if (/^nan$/i.test(text)) return Number.NaN;
   if (!/^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text)) throw conversionError('string', 'double');
-  return Number(text);
+  const value = Number(text);
+  if (!Number.isFinite(value)) throw conversionError('string', 'double');
+  return value;
 };
 
 const stringToBool = (text: string): boolean => {

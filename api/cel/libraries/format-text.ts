@@ -1,3 +1,4 @@
+import { goQuote } from '../../meta/go-text.ts';
 import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import { EvaluationError } from '../errors.ts';
 import type { CelType } from '../types.ts';
@@ -99,8 +100,8 @@ const hex = (value: CelValue): string => {
 
 /** Formats an element of a list or map as a CEL literal, so strings get quotes. */
 const literal = (value: CelValue): string => {
-  if (typeof value === 'string') return JSON.stringify(value);
-  if (value instanceof Uint8Array) return `b${JSON.stringify(new TextDecoder().decode(value))}`;
+  if (typeof value === 'string') return goQuote(value);
+  if (value instanceof Uint8Array) return `b${goQuote(new TextDecoder().decode(value))}`;
   if (typeof value === 'number') {
     const plain = nonFinite(value);
     return plain === undefined

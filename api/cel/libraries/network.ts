@@ -1,5 +1,6 @@
 import {
   formatIp,
+  hasLeadingZero,
   type IpAddress,
   isLinkLocalMulticast,
   isLinkLocalUnicast,
@@ -44,12 +45,10 @@ class CidrValue extends CelOpaque {
   }
 }
 
-const leadingZero = (text: string): boolean => !text.includes(':') && /(?:^|\.)0\d/.test(text);
-
 const parseAddress = (text: string): IpValue => {
   const quoted = JSON.stringify(text);
   if (text.includes('%')) throw new EvaluationError(`IP address ${quoted} with zone value is not allowed`);
-  const bytes = leadingZero(text) ? undefined : parseIp(text);
+  const bytes = hasLeadingZero(text) ? undefined : parseIp(text);
   if (bytes === undefined) {
     const why = `ParseAddr(${quoted}): unable to parse IP`;
     throw new EvaluationError(`IP Address ${quoted} parse error during conversion from string: ${why}`);
@@ -60,7 +59,7 @@ const parseAddress = (text: string): IpValue => {
 
 const parseCidr = (text: string): CidrValue => {
   const found = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text);
-  const bytes = found === null || leadingZero(text) ? undefined : parseIp(found[1]!);
+  const bytes = found === null || hasLeadingZero(text) ? undefined : parseIp(found[1]!);
   const bits = Number(found?.[2]);
   if (bytes === undefined || bits > bytes.length * 8) {
     const why = `netip.ParsePrefix(${JSON.stringify(text)}): ${text.includes('/') ? 'unable to parse' : "no '/'"}`;

@@ -19,7 +19,6 @@ const zeros: readonly CelValue[] = [null, false, 0n, 0, '', new CelUint(0n), new
 const isZero = (value: CelValue): boolean => {
   if (value instanceof CelList || value instanceof CelMap) return value.size === 0;
   if (value instanceof Uint8Array) return value.length === 0;
-  if (value instanceof CelOptional) return value.value === undefined;
   return zeros.some((zero) => celEqual(zero, value));
 };
 

@@ -37,7 +37,8 @@ class UrlValue extends CelOpaque {
 const split = (text: string): Parts => {
   const [, scheme = '', authority = '', path = '', query = ''] =
     /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?]*))?([^?#]*)(?:\?([^#]*))?/i.exec(text) ?? [];
-  return { scheme: scheme.toLowerCase(), host: authority.replace(/^.*@/, ''), path, query };
+  const isOpaque = scheme !== '' && !path.startsWith('/'); // such as `mailto:a@b`
+  return { scheme: scheme.toLowerCase(), host: authority.replace(/^.*@/, ''), path: isOpaque ? '' : path, query };
 };
 
 const parse = (text: string): UrlValue => {
@@ -54,13 +55,9 @@ const hostname = (host: string): string =>
   host.startsWith('[') ? host.slice(1, host.indexOf(']')) : host.replace(/:\d*$/, '');
 const port = (host: string): string => /:(\d*)$/.exec(host.replace(/^\[[^\]]*\]/, ''))?.[1] ?? '';
 
-const decode = (text: string): string | undefined => {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return undefined;
-  }
-};
+/** Decodes percent-escapes. Bytes that are not UTF-8 become U+FFFD. */
+const decode = (text: string): string =>
+  text.replaceAll(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 
 /** Returns the original path if it is validly escaped; otherwise escapes it like Go. */
 const escapePath = (path: string): string =>
@@ -69,12 +66,9 @@ const escapePath = (path: string): string =>
 const queryOf = (query: string): EntryMap => {
   const values = new Map<string, string[]>();
   for (const pair of query.replaceAll('+', ' ').split('&')) {
-    if (pair === '' || pair.includes(';')) continue;
-    const [rawKey = '', ...rest] = pair.split('=');
-    const key = decode(rawKey);
-    const value = decode(rest.join('='));
-    if (key === undefined || value === undefined) continue;
-    addToGroup(values, key, value);
+    if (pair === '' || /;|%(?![\da-f]{2})/i.test(pair)) continue;
+    const [key = '', ...rest] = pair.split('=');
+    addToGroup(values, decode(key), decode(rest.join('=')));
   }
   return EntryMap.of(Array.from(values, ([key, list]) => [key, new ArrayList(list)] as const));
 };
