@@ -19,8 +19,17 @@ void t.test('timeMsOf agrees with Date on every day that exists, and refuses the
   t.ok(refused > 500 && refused < 2500, 'both kinds of days were tried');
 });
 
-void t.test('timeMsOf refuses formats that only Date.parse knows', async (t) => {
-  for (const text of ['2099-01-01', '2099-01-01T00:00:00', '2099-01-01 00:00:00Z', 'Jan 1 2099', '99', '']) {
+void t.test('timeMsOf refuses formats that only Date.parse knows, and offsets out of range', async (t) => {
+  for (const text of [
+    '2099-01-01',
+    '2099-01-01T00:00:00',
+    '2099-01-01 00:00:00Z',
+    'Jan 1 2099',
+    '99',
+    '',
+    '2099-01-01T00:00:00+25:00',
+    '2099-01-01T00:00:00+00:61',
+  ]) {
     t.ok(Number.isNaN(timeMsOf(text)), text);
   }
 });

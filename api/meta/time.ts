@@ -118,7 +118,12 @@ export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): I
   if (minute > 59) throw fail(': minute out of range');
   if (second > 59) throw fail(': second out of range');
   if (day < 1 || day > daysIn(year, month)) throw fail(': day out of range');
-  const offset = (zone[1] === '-' ? -1 : 1) * (Number(zone[2] ?? 0) * 3600 + Number(zone[3] ?? 0) * 60);
+  const zoneHours = Number(zone[2] ?? 0);
+  const zoneMinutes = Number(zone[3] ?? 0);
+  // Go accepts offsets of up to 24 hours and 60 minutes
+  if (zoneHours > 24) throw fail(': time zone offset hour out of range');
+  if (zoneMinutes > 60) throw fail(': time zone offset minute out of range');
+  const offset = (zone[1] === '-' ? -1 : 1) * (zoneHours * 3600 + zoneMinutes * 60);
   const seconds = daysOf(year, month, day) * secondsPerDay + hour * 3600 + minute * 60 + second - offset;
   return { seconds, nanos: Number((fraction?.[1] ?? '').slice(0, 9).padEnd(9, '0')) };
 }

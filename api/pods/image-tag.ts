@@ -21,9 +21,7 @@ export function imageTag(image: string): string {
     if (!tagPattern.test(tag)) return '';
   }
   const slash = name.indexOf('/');
-  const first = name.slice(0, Math.max(slash, 0));
-  const hasDomain = slash > 0 && (/[.:]/.test(first) || first === 'localhost' || first !== first.toLowerCase());
-  if (hasDomain && !domainPattern.test(first)) return '';
+  const hasDomain = slash > 0 && domainPattern.test(name.slice(0, slash));
   if (!pathPattern.test(hasDomain ? name.slice(slash + 1) : name)) return '';
   return tag ?? (digest === undefined ? 'latest' : '');
 }

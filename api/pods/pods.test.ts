@@ -1,4 +1,5 @@
 import t from 'tap';
+import { imageTag } from './image-tag.ts';
 import type { Container, Node, Pod, PodSpec, Taint, Toleration } from '../types/core-v1.ts';
 import { nodeMatchesPod } from './node-selection.ts';
 import { assumedRequests, heldRequests, podRequests } from './pod-resources.ts';
@@ -148,4 +149,9 @@ void t.test('quotas count a deferred resize, but not an infeasible one', async (
     for (const field of ['requests', 'limits'] as const)
       t.strictSame(quantityTexts(podQuantities(resized, field, { actual: true })), { cpu }, `${reason}: ${field}`);
   }
+});
+
+void t.test('imageTag takes a first part that is not a valid domain as part of the path', async (t) => {
+  const images = ['a_b.c/d', 'a_b.c:80/d', 'Host/d', 'a.b:80/d:1', 'a.b/D'];
+  t.strictSame(images.map(imageTag), ['latest', '', 'latest', '1', '']);
 });

@@ -17,7 +17,7 @@ const int32 = 2 ** 31;
 type Annotations = Readonly<Record<string, string>>;
 
 function isDeletionCost(text: string): boolean {
-  if (!/^-?(?:0|[1-9][0-9]*)$/.test(text)) return false;
+  if (!/^(?:0|[1-9]\d*|-\d+)$/.test(text)) return false;
   const cost = Number(text);
   return cost >= -int32 && cost < int32;
 }

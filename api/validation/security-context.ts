@@ -1,12 +1,13 @@
 /** Security contexts of containers and pods. */
-import { duplicate, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { isInRange } from '../meta/names.ts';
+import { duplicate, invalid, notSupported, required, tooLong, type FieldError } from '../meta/field-error.ts';
+import { byteLength, isInRange } from '../meta/names.ts';
 import { sysctlNamespace } from '../../base/system/sysctl-namespace.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../types/core-v1.ts';
 import { validateWindowsOptions } from './windows.ts';
 import { each, localPath, oneOfIfSet } from './field-checks.ts';
 
 const idMax = 2 ** 31 - 1;
+const appArmorNameBytesMax = 4095;
 
 const validateId = (id: number | undefined, path: string): FieldError[] =>
   id === undefined ? [] : isInRange(id, 0, idMax).map((message) => invalid(path, id, message));
@@ -32,6 +33,7 @@ function validateAppArmor(profile: AppArmorProfile | undefined, path: string): F
   const name = profile.localhostProfile;
   if (profile.type === 'Localhost') {
     if (name !== undefined && name.trim() !== name) return [invalid(at, name, 'must not be padded with whitespace')];
+    if (byteLength(name ?? '') > appArmorNameBytesMax) return [tooLong(at, appArmorNameBytesMax)];
     return name ? [] : [required(at, 'must be set when AppArmor type is Localhost')];
   }
   if (profile.type === 'RuntimeDefault' || profile.type === 'Unconfined') {

@@ -15,6 +15,27 @@ void t.test('validation of a new pod reports each invalid field', (t) => {
       container({ envFrom: [{ secretRef: { name: 'app-', optional: true } }] }),
       [],
     ],
+    [
+      'a mirror pod with a resource claim',
+      {
+        ...podWith({ nodeName: 'n', resourceClaims: [{ name: 'r', resourceClaimName: 'r' }] }),
+        metadata: { ...meta, annotations: { 'kubernetes.io/config.mirror': 'x' } },
+      },
+      ['[]: Forbidden: static pods do not support resource claims'],
+    ],
+    [
+      'a negative deletion cost with a leading zero',
+      { ...podWith({}), metadata: { ...meta, annotations: { 'controller.kubernetes.io/pod-deletion-cost': '-01' } } },
+      [],
+    ],
+    ['a nameserver whose first group has leading zeros', podWith({ dnsConfig: { nameservers: ['0064:ff9b::1'] } }), []],
+    [
+      'a long AppArmor profile',
+      container({ securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'a'.repeat(4096) } } }),
+      [
+        'spec.containers[0].securityContext.appArmorProfile.localhostProfile: Too long: may not be more than 4095 bytes',
+      ],
+    ],
     ['no image', podWith({ containers: [{ name: 'c' }] }), ['spec.containers[0].image: Required value']],
     [
       'an image name with a leading space',

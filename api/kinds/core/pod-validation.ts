@@ -21,10 +21,12 @@ const empty = {} as PodSpec;
 
 export function validatePod(pod: Pod): FieldError[] {
   const spec = pod.spec ?? empty;
+  const isMirror = pod.metadata?.annotations?.[mirrorAnnotation] !== undefined;
   return [
     ...validateObjectMeta(pod.metadata, true, nameIsDnsSubdomain),
     ...validatePodAnnotations(pod.metadata?.annotations, spec, 'metadata.annotations'),
     ...validatePodSpec(spec, 'spec', pod.metadata?.name, true),
+    ...forbiddenIf(isMirror && spec.resourceClaims?.length, '[]', 'static pods do not support resource claims'),
     ...(spec.serviceAccountName ? [] : tokensWithoutAccount(spec)),
     ...each(spec.containers, 'spec.containers', imageWithoutSpace),
     ...each(spec.initContainers, 'spec.initContainers', imageWithoutSpace),
