@@ -9,7 +9,6 @@ import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import {
   countingOnlyResult,
-  duplicate,
   invalid,
   notSupported,
   required,
@@ -201,9 +200,6 @@ function checkList(list: readonly unknown[], schema: SchemaProps, place: Place, 
     findings.add(invalid(fieldOf(place), list.length, inBody(place, `should have at least ${minItems} items`)));
   }
   if (maxItems !== undefined && list.length > maxItems) findings.add(tooMany(fieldOf(place), list.length, maxItems));
-  if (schema.uniqueItems && list.some((item, i) => list.slice(0, i).some((before) => deepEqual(before, item)))) {
-    findings.add(duplicate(fieldOf(place), ''));
-  }
   findings.matches += 2;
 }
 

@@ -1,4 +1,4 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { hostPort } from '../../base/net/host-port.ts';
@@ -49,26 +49,17 @@ export function openTunnel(
     call.on('error', (error) =>
       reject(new Error(`dialing proxy ${name} failed: ${messageOf(error)}`, { cause: error })),
     );
-    const refuse = ({ statusCode = 0, statusMessage = '' }: IncomingMessage): void =>
-      reject(
-        new Error(
-          `proxy error from ${name} while dialing ${authority}, code ${statusCode}: ${statusCode} ${statusMessage}`,
-        ),
-      );
-    call.once('connect', (answer, socket, head) => {
+    call.once('connect', ({ statusCode, statusMessage }, socket, head) => {
       answered();
       socket.on('error', () => {}); // the socket may fail before the caller adds its error listener
-      if (answer.statusCode !== 200) {
+      if (statusCode !== 200) {
         socket.destroy();
-        refuse(answer);
+        const why = `code ${statusCode}: ${statusCode} ${statusMessage}`;
+        reject(new Error(`proxy error from ${name} while dialing ${authority}, ${why}`));
         return;
       }
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
-    });
-    call.once('response', (answer) => {
-      answer.destroy();
-      refuse(answer);
     });
     call.end();
   });

@@ -24,7 +24,6 @@ import { isHeadless, validateClusterIps, validateClusterIpsUpdate } from './serv
 const affinityTimeoutMax = 86_400;
 const policies = ['Cluster', 'Local'];
 /** the Service types that have a cluster IP */
-const clusterIpTypes = ['ClusterIP', 'NodePort', 'LoadBalancer'];
 
 export const isExternallyAccessible = (spec: ServiceSpec): boolean =>
   spec.type === 'LoadBalancer' ||
@@ -89,19 +88,10 @@ function validatePorts(spec: ServiceSpec): FieldError[] {
 
 function validateAffinity(spec: ServiceSpec): FieldError[] {
   const errors = oneOf('spec.sessionAffinity', spec.sessionAffinity, ['ClientIP', 'None']);
-  const at = 'spec.sessionAffinityConfig';
-  if (spec.sessionAffinity === 'ClientIP') {
-    const why = 'when session affinity type is ClientIP';
-    const seconds = spec.sessionAffinityConfig?.clientIP?.timeoutSeconds;
-    if (!spec.sessionAffinityConfig) errors.push(required(at, why));
-    else if (!spec.sessionAffinityConfig.clientIP) errors.push(required(`${at}.clientIP`, why));
-    else if (seconds === undefined) errors.push(required(`${at}.clientIP.timeoutSeconds`, why));
-    else if (seconds <= 0 || seconds > affinityTimeoutMax) {
-      const range = `must be greater than 0 and less than ${affinityTimeoutMax}`;
-      errors.push(invalid(`${at}.clientIP.timeoutSeconds`, seconds, range));
-    }
-  } else if (spec.sessionAffinity === 'None' && spec.sessionAffinityConfig) {
-    errors.push(forbidden(at, 'must not be set when session affinity is None'));
+  const seconds = spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 0;
+  if (spec.sessionAffinity === 'ClientIP' && (seconds <= 0 || seconds > affinityTimeoutMax)) {
+    const range = `must be greater than 0 and less than ${affinityTimeoutMax}`;
+    errors.push(invalid('spec.sessionAffinityConfig.clientIP.timeoutSeconds', seconds, range));
   }
   return errors;
 }
@@ -120,9 +110,6 @@ function validateLoadBalancer(spec: ServiceSpec, old: ServiceSpec | undefined): 
       only,
     ),
   ];
-  if (isBalancer && spec.allocateLoadBalancerNodePorts === undefined) {
-    errors.push(required('allocateLoadBalancerNodePorts'));
-  }
   const name = spec.loadBalancerClass;
   if (name !== undefined) {
     if (isBalancer) errors.push(...qualifiedName('spec.loadBalancerClass', name));
@@ -144,9 +131,6 @@ function validateTraffic(spec: ServiceSpec): FieldError[] {
     const why = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
     if (port !== 0) errors.push(invalid('spec.healthCheckNodePort', port, why));
   } else if (port !== 0) errors.push(...portNumber('spec.healthCheckNodePort', port));
-  if (spec.internalTrafficPolicy === undefined && clusterIpTypes.includes(spec.type ?? '')) {
-    errors.push(required('spec.internalTrafficPolicy'));
-  }
   return [
     ...errors,
     ...oneOfIfSet('spec.internalTrafficPolicy', spec.internalTrafficPolicy, policies),

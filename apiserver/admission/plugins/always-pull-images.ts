@@ -1,13 +1,13 @@
 import { aggregateMessages, errorText, notSupported } from '../../../api/meta/field-error.ts';
 import { containersOf } from '../../../api/pods/containers.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
 const containersIn = (pod: unknown) => containersOf((pod as Pod).spec ?? { containers: [] }, 'spec');
 
 function appliesTo(request: AdmissionRequest): boolean {
-  if (!isFor(request, '', 'pods') || request.subresource !== '' || request.operation === 'DELETE') return false;
+  if (request.subresource !== '' || request.operation === 'DELETE') return false;
   if (request.operation !== 'UPDATE') return true;
   const before = new Set(containersIn(request.old).map(([{ image }]) => image));
   return containersIn(request.object).some(([{ image }]) => !before.has(image));

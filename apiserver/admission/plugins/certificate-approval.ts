@@ -2,7 +2,7 @@ import { goQuote } from '../../../api/meta/go-text.ts';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { maySign } from '../../authorization/signer-permission.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 /** To approve or deny a CSR, a user also needs the `approve` permission on its signer. */
@@ -11,7 +11,6 @@ export const certificateApproval = (authorizer: Authorizer): AdmissionPlugin => 
   resources: ['certificatesigningrequests.certificates.k8s.io'],
   async validate(request) {
     if (request.operation !== 'UPDATE' || request.subresource !== 'approval' || request.user === undefined) return;
-    if (!isFor(request, 'certificates.k8s.io', 'certificatesigningrequests')) return;
     // Use the old object, because the new one could name another signer.
     const { spec } = request.old as unknown as CertificateSigningRequest;
     if (await maySign(authorizer, request.user, 'approve', spec.signerName)) return;

@@ -18,7 +18,6 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin => (
     if (request.operation !== 'UPDATE' || request.subresource !== 'status' || request.user === undefined) return;
     if (isFor(request, 'certificates.k8s.io', 'podcertificaterequests'))
       return checkPodCertificate(authorizer, request);
-    if (!isFor(request, 'certificates.k8s.io', 'certificatesigningrequests')) return;
     const now = (request.object as unknown as CertificateSigningRequest).status;
     const { spec, status: before } = request.old as unknown as CertificateSigningRequest;
     const sameCertificate = (now?.certificate ?? '') === (before?.certificate ?? '');

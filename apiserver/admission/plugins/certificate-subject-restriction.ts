@@ -1,7 +1,7 @@
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { parseSigningRequest } from '../../authorization/signing-request.ts';
 import { privilegedGroup } from '../../authorization/union-authorizer.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const signer = 'kubernetes.io/kube-apiserver-client';
@@ -12,7 +12,6 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
   resources: ['certificatesigningrequests.certificates.k8s.io'],
   async validate(request) {
     if (request.operation !== 'CREATE' || request.subresource !== '') return;
-    if (!isFor(request, 'certificates.k8s.io', 'certificatesigningrequests')) return;
     const { spec } = request.object as unknown as CertificateSigningRequest;
     if (spec.signerName !== signer) return;
     const parsed = await parseSigningRequest(spec.request);

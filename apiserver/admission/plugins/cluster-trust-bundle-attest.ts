@@ -3,7 +3,7 @@ import { maySign } from '../../authorization/signer-permission.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { changesOnlyGcFields } from '../../authorization/escalation-guard.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const signerOf = (object: KubeObject): string =>
@@ -16,7 +16,6 @@ export const clusterTrustBundleAttest = (authorizer: Authorizer): AdmissionPlugi
   async validate(request) {
     const { object, old, user } = request;
     if (request.operation === 'DELETE' || object === undefined || user === undefined) return;
-    if (!isFor(request, 'certificates.k8s.io', 'clustertrustbundles')) return;
     const signer = signerOf(object);
     if (signer === '') return;
     if (changesOnlyGcFields(object, old)) return;

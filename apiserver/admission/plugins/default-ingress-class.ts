@@ -1,7 +1,6 @@
 import { defaultClassOf } from '../../../api/meta/default-class.ts';
 import type { Ingress } from '../../../api/types/networking-v1.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const group = 'networking.k8s.io';
@@ -12,7 +11,7 @@ export const defaultIngressClass = (store: ObjectStore): AdmissionPlugin => ({
   name: 'DefaultIngressClass',
   resources: ['ingresses.networking.k8s.io'],
   async mutate(request) {
-    if (request.operation !== 'CREATE' || request.subresource !== '' || !isFor(request, group, 'ingresses')) return;
+    if (request.operation !== 'CREATE' || request.subresource !== '') return;
     const ingress = request.object as unknown as Ingress;
     if (typeof ingress.spec?.ingressClassName === 'string') return;
     if (ingress.metadata?.annotations?.[oldAnnotation] !== undefined) return;

@@ -2,7 +2,6 @@ import { betaClass } from '../../../api/volumes/binding.ts';
 import { defaultStorageClassOf } from '../../../api/volumes/default-storage-class.ts';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 /** Sets the default class in claims without one. An explicit `storageClassName: ""` requests no class, and is kept. */
@@ -11,7 +10,6 @@ export const defaultStorageClass = (store: ObjectStore): AdmissionPlugin => ({
   resources: ['persistentvolumeclaims'],
   async mutate(request) {
     if (request.operation !== 'CREATE' || request.subresource !== '') return;
-    if (!isFor(request, '', 'persistentvolumeclaims')) return;
     const claim = request.object as unknown as PersistentVolumeClaim;
     if (claim.metadata?.annotations?.[betaClass] !== undefined) return;
     if (claim.spec === undefined || typeof claim.spec.storageClassName === 'string') return;

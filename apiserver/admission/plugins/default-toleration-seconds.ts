@@ -16,10 +16,9 @@ export const defaultTolerationSeconds = (seconds = secondsDefault): AdmissionPlu
   name: 'DefaultTolerationSeconds',
   resources: ['pods'],
   mutate(request) {
-    const { entry, operation, subresource } = request;
+    const { operation, subresource } = request;
     // this also runs on updates, because reapplying a pod's manifest would otherwise drop the default tolerations
-    if (entry.info.group !== '' || entry.info.resource !== 'pods' || subresource !== '' || operation === 'DELETE')
-      return;
+    if (subresource !== '' || operation === 'DELETE') return;
     const { spec } = request.object as unknown as Pod;
     if (spec === undefined) return;
     const own = spec.tolerations ?? [];

@@ -1,5 +1,5 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const hostname = 'kubernetes.io/hostname';
@@ -12,7 +12,7 @@ export const limitPodHardAntiAffinityTopology: AdmissionPlugin = {
   name: 'LimitPodHardAntiAffinityTopology',
   resources: ['pods'],
   validate(request) {
-    if (request.operation === 'DELETE' || request.subresource !== '' || !isFor(request, '', 'pods')) return;
+    if (request.operation === 'DELETE' || request.subresource !== '') return;
     const { spec } = request.object as unknown as Pod;
     const terms = spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
     const wide = terms.find(({ topologyKey }) => topologyKey !== hostname);

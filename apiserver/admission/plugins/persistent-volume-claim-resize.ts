@@ -2,7 +2,7 @@ import { quantityList } from '../../../api/meta/quantity-list.ts';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { storageClassOf } from '../../../api/volumes/binding.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor, refusal } from '../admission.ts';
+import { refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const sizeOf = ({ spec }: PersistentVolumeClaim): bigint =>
@@ -14,7 +14,6 @@ export const persistentVolumeClaimResize = (store: ObjectStore): AdmissionPlugin
   resources: ['persistentvolumeclaims'],
   async validate(request) {
     if (request.operation !== 'UPDATE' || request.subresource !== '') return;
-    if (!isFor(request, '', 'persistentvolumeclaims')) return;
     const claim = request.object as unknown as PersistentVolumeClaim;
     const old = request.old as unknown as PersistentVolumeClaim;
     if (sizeOf(claim) <= sizeOf(old)) return;

@@ -4,7 +4,6 @@ import { amountsOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor } from '../admission.ts';
 
 /** Returns why the node can never give the pod its new resources. `cause` goes into `details.causes` of the Status. */
 function refusalOf(pod: Pod, nodeName: string, node: Node | undefined): { why: string; cause?: string } | undefined {
@@ -31,7 +30,7 @@ export const podResizeValidator = (store: ObjectStore): AdmissionPlugin => ({
   resources: ['pods'],
   async validate(request) {
     const { subresource, object, old } = request;
-    if (subresource !== 'resize' || object === undefined || !isFor(request, '', 'pods')) return;
+    if (subresource !== 'resize' || object === undefined) return;
     const pod = object as unknown as Pod;
     const nodeName = pod.spec?.nodeName;
     if (!nodeName || semanticEqual(object['spec'], old?.['spec'])) return;

@@ -1,6 +1,5 @@
 import type { Binding, Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import { isFor } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const copied = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
@@ -11,7 +10,7 @@ export const podTopologyLabels = (store: ObjectStore): AdmissionPlugin => ({
   resources: ['pods'],
   async mutate(request) {
     const { operation, subresource, object } = request;
-    if (operation !== 'CREATE' || object === undefined || !isFor(request, '', 'pods')) return;
+    if (operation !== 'CREATE' || object === undefined) return;
     let node: string | undefined;
     if (subresource === '') node = (object as unknown as Pod).spec?.nodeName;
     if (subresource === 'binding') {

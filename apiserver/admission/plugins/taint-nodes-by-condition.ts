@@ -1,5 +1,4 @@
 import type { Node } from '../../../api/types/core-v1.ts';
-import { isFor } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const taint = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } as const;
@@ -9,7 +8,7 @@ export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
   resources: ['nodes'],
   mutate(request) {
-    if (request.operation !== 'CREATE' || request.subresource !== '' || !isFor(request, '', 'nodes')) return;
+    if (request.operation !== 'CREATE' || request.subresource !== '') return;
     const node = request.object as unknown as Node;
     const own = node.spec?.taints ?? [];
     if (own.some(({ key, effect }) => key === taint.key && effect === taint.effect)) return;
