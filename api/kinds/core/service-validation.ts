@@ -23,7 +23,6 @@ import { isHeadless, validateClusterIps, validateClusterIpsUpdate } from './serv
 
 const affinityTimeoutMax = 86_400;
 const policies = ['Cluster', 'Local'];
-/** the Service types that have a cluster IP */
 
 export const isExternallyAccessible = (spec: ServiceSpec): boolean =>
   spec.type === 'LoadBalancer' ||
