@@ -6,7 +6,7 @@ import { Applier } from './applier.ts';
 import { HeartbeatWatch } from './leadership/heartbeat-watch.ts';
 import { LazyCommit } from './lazy-commit.ts';
 import { Leadership } from './leadership/leadership.ts';
-import { LogCutter } from './log/log-cutter.ts';
+import { LogCompactor } from './log/log-compactor.ts';
 import { MessageGate } from './message-gate.ts';
 import { ReadBarrier, type ReadBarrierHost } from './read-barrier.ts';
 import { refusedError } from './refusal.ts';
@@ -37,7 +37,7 @@ export class RaftMember implements RaftNode, TransportEvents {
   readonly #applier: Applier;
   readonly #reads: ReadBarrier;
   readonly #exchange: SnapshotExchange;
-  readonly #cutter: LogCutter;
+  readonly #compactor: LogCompactor;
   readonly #leadership: Leadership;
   readonly #heartbeats: HeartbeatWatch;
   readonly #links: PeerLinks;
@@ -93,7 +93,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     });
     const fail = (error: Error): void => this.#fail(error);
     const neededFrom = (): LogIndex => this.#exchange.neededFrom;
-    this.#cutter = new LogCutter({
+    this.#compactor = new LogCompactor({
       wal: recovered.wal,
       window,
       applier: this.#applier,
@@ -106,7 +106,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#persister = new Persister({
       parts,
       applier: this.#applier,
-      cutter: this.#cutter,
+      compactor: this.#compactor,
       commit: this.#commit,
       enter,
       send: (message) => this.#send(message),
@@ -218,7 +218,7 @@ export class RaftMember implements RaftNode, TransportEvents {
 
   stateDurable(index: LogIndex): void {
     if (this.#stopping) return;
-    this.#cutter.stateDurable(index);
+    this.#compactor.stateDurable(index);
     void this.#parts.recovered.snapshots.prune(index);
   }
 
@@ -388,7 +388,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     await this.#exchange.stop();
     await this.#applier.stop();
     await this.#persister.stop();
-    await this.#cutter.stop();
+    await this.#compactor.stop();
     await endLog();
     await this.#parts.lock.release();
   }

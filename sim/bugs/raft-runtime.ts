@@ -119,7 +119,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a member deletes applied log entries before the state machine has made their effects durable',
     edits: [
       {
-        file: 'raft/runtime/log/log-cutter.ts',
+        file: 'raft/runtime/log/log-compactor.ts',
         find: 'const index = Math.min(durable, this.#applier.applied);',
         replace: 'const index = Math.max(durable, this.#applier.applied);',
       },
@@ -253,7 +253,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a compacted log records the wrong term for the entry before its first one',
     edits: [
       {
-        file: 'raft/runtime/log/log-cutter.ts',
+        file: 'raft/runtime/log/log-compactor.ts',
         find: 'const logStart = { index: start, term: window.term(start) };',
         replace: 'const logStart = { index: start, term: window.term(index) };',
       },
@@ -297,9 +297,9 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'while it installs a received snapshot, a member compacts the log at the index of its old state',
     edits: [
       {
-        file: 'raft/runtime/log/log-cutter.ts',
-        find: 'this.#cutting || this.#pauses > 0 || !due',
-        replace: 'this.#cutting || !due',
+        file: 'raft/runtime/log/log-compactor.ts',
+        find: 'this.#compacting || this.#pauses > 0 || !due',
+        replace: 'this.#compacting || !due',
       },
     ],
   },

@@ -21,7 +21,7 @@ void t.test('stop waits until the files that a restored snapshot outdates are re
       log: silentLog,
     },
     applier: { restore: step('restored') },
-    cutter: { pause: nothing, resume: nothing },
+    compactor: { pause: nothing, resume: nothing },
     commit: { hardStateToWrite: nothing },
     enter: (action: () => void) => action(),
     onRestored: () => restored(),

@@ -2,13 +2,13 @@ import { asError } from '../../../base/message-of.ts';
 import type { LogIndex, Message, Ready, SnapshotMeta } from '../../core/types.ts';
 import type { Applier } from '../applier.ts';
 import type { LazyCommit } from '../lazy-commit.ts';
-import type { LogCutter } from './log-cutter.ts';
+import type { LogCompactor } from './log-compactor.ts';
 import type { MemberParts } from '../member-parts.ts';
 
 export interface PersisterHost {
   readonly parts: Pick<MemberParts, 'recovered' | 'window' | 'raw' | 'log' | 'faultPoint'>;
   readonly applier: Applier;
-  readonly cutter: LogCutter;
+  readonly compactor: LogCompactor;
   readonly commit: LazyCommit;
   /** runs `action`, which calls into the Raft core. Afterwards, processes the core's Ready if there is one */
   readonly enter: (action: () => void) => void;
@@ -38,10 +38,10 @@ export class Persister {
 
   persist(ready: Ready): void {
     const { snapshot, entries, mustSync, afterAppend } = ready;
-    const { parts, commit, cutter, enter } = this.#host;
+    const { parts, commit, compactor, enter } = this.#host;
     const hardState = commit.hardStateToWrite(ready);
     if (snapshot === undefined && entries.length === 0 && hardState === undefined && afterAppend.length === 0) return;
-    if (snapshot !== undefined) cutter.pause();
+    if (snapshot !== undefined) compactor.pause();
     const logStart = snapshot && { index: snapshot.index, term: snapshot.term };
     const mark = snapshot && logStart && { kind: 'reset' as const, ...snapshot, logStart };
     parts.recovered.wal.append({ mark, entries, hardState }, mustSync, () => {
@@ -75,11 +75,11 @@ export class Persister {
    * durable, so after a crash the next start repeats the restore.
    */
   async #restore(meta: SnapshotMeta): Promise<void> {
-    const { parts, applier, cutter, enter } = this.#host;
+    const { parts, applier, compactor, enter } = this.#host;
     const { recovered, log, faultPoint, raw } = parts;
     try {
       if (meta.index < this.#resetTo) {
-        cutter.resume();
+        compactor.resume();
         return; // a newer snapshot has arrived
       }
       await faultPoint?.('raftBeforeApplySnap');
@@ -87,7 +87,7 @@ export class Persister {
       await faultPoint?.('raftAfterApplySnap');
       log.info({ index: meta.index, term: meta.term }, 'restored the state machine from a snapshot');
       this.#restoredTo = meta.index;
-      cutter.resume();
+      compactor.resume();
       enter(() => raw.snapshotRestored(meta.index));
       this.#host.onRestored();
       await recovered.wal.releaseTo(meta.index);

@@ -3,7 +3,7 @@ import type { Test } from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { ConfState, Entry } from '../../core/types.ts';
 import type { Applier } from '../applier.ts';
-import { LogCutter, type CutterParts } from './log-cutter.ts';
+import { LogCompactor, type CompactorParts } from './log-compactor.ts';
 import { LogWindow } from './log-window.ts';
 import type { SnapshotMark } from '../wal/payload.ts';
 import type { Wal } from '../wal/wal.ts';
@@ -11,7 +11,11 @@ import type { Wal } from '../wal/wal.ts';
 const confState: ConfState = { voters: ['a'], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /** A log of 100 entries, all of them applied. */
-function make(t: Test, parts: Partial<CutterParts> = {}, bytes = 10): { window: LogWindow; cutter: LogCutter } {
+function make(
+  t: Test,
+  parts: Partial<CompactorParts> = {},
+  bytes = 10,
+): { window: LogWindow; compactor: LogCompactor } {
   const entry = (index: number): Entry => ({ index, term: 1, type: 'normal', data: new Uint8Array(bytes) });
   const mark: SnapshotMark = { kind: 'boot', index: 0, term: 0, confState, logStart: { index: 0, term: 0 } };
   const entries = Array.from({ length: 100 }, (_, i) => entry(i + 1));
@@ -22,7 +26,7 @@ function make(t: Test, parts: Partial<CutterParts> = {}, bytes = 10): { window: 
     releaseTo: () => Promise.resolve(),
   };
   const applier = { applied: 0, confStateAt: () => confState, forgetBefore: () => {} };
-  const cutter = new LogCutter({
+  const compactor = new LogCompactor({
     wal: wal as unknown as Wal,
     window,
     applier: applier as unknown as Applier,
@@ -34,30 +38,30 @@ function make(t: Test, parts: Partial<CutterParts> = {}, bytes = 10): { window: 
     ...parts,
   });
   applier.applied = 100;
-  return { window, cutter };
+  return { window, compactor };
 }
 
 void t.test('entries that a follower needs after its snapshot are kept, and compacted later', (t) => {
   let needed = 30;
-  const { window, cutter } = make(t, { neededFrom: () => needed });
-  cutter.stateDurable(80);
+  const { window, compactor } = make(t, { neededFrom: () => needed });
+  compactor.stateDurable(80);
   t.equal(window.firstIndex(), 31);
   needed = Infinity;
-  cutter.stateDurable(90);
+  compactor.stateDurable(90);
   t.equal(window.firstIndex(), 86);
   t.end();
 });
 
 void t.test('the log is not compacted while a snapshot is being restored', (t) => {
-  const { window, cutter } = make(t);
-  cutter.pause();
-  cutter.pause();
-  cutter.stateDurable(80);
-  cutter.resume();
-  cutter.stateDurable(80);
+  const { window, compactor } = make(t);
+  compactor.pause();
+  compactor.pause();
+  compactor.stateDurable(80);
+  compactor.resume();
+  compactor.stateDurable(80);
   t.equal(window.firstIndex(), 1, 'one of two restores is still running');
-  cutter.resume();
-  cutter.stateDurable(80);
+  compactor.resume();
+  compactor.stateDurable(80);
   t.equal(window.firstIndex(), 76);
   t.end();
 });
@@ -67,10 +71,10 @@ void t.test('entries are compacted after 20 s, except the last 2 MiB and those t
   let needed = Infinity;
   const limits = { snapshotCount: 10_000, catchUpEntries: 5_000 };
   const parts = { limits, clock: { monotonicMs: () => nowMs }, neededFrom: () => needed };
-  const { window, cutter } = make(t, parts, 200_000);
+  const { window, compactor } = make(t, parts, 200_000);
   const firstAfter = (ms: number, durable: number): number => {
     nowMs += ms;
-    cutter.stateDurable(durable);
+    compactor.stateDurable(durable);
     return window.firstIndex();
   };
   t.equal(firstAfter(0, 30), 1);

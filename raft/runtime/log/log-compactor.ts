@@ -21,7 +21,7 @@ const freshMs = 20_000;
  */
 const oldBytesMax = 2 * 1024 * 1024;
 
-export interface CutterParts {
+export interface CompactorParts {
   readonly wal: Wal;
   readonly window: LogWindow;
   readonly applier: Applier;
@@ -34,7 +34,7 @@ export interface CutterParts {
 }
 
 /**
- * Compacts ("cuts") the log. It drops only entries that the state machine has applied and persisted:
+ * Compacts the log. It drops only entries that the state machine has applied and persisted:
  *
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/
@@ -42,19 +42,19 @@ export interface CutterParts {
  * A mark is a log record with two indexes: the last entry that the state machine has persisted, and the log's start. We
  * sync the new mark first, then delete the entries up to its `logStart` from memory and disk.
  */
-export class LogCutter {
+export class LogCompactor {
   readonly #wal: Wal;
   readonly #window: LogWindow;
   readonly #applier: Applier;
-  readonly #parts: CutterParts;
+  readonly #parts: CompactorParts;
   readonly #startedAt: LogIndex;
   /** when the current period began, and the durable index at that time */
   #period = { ms: -Infinity, index: 0 };
-  #cutting = false;
+  #compacting = false;
   #pauses = 0;
   #removing: Promise<void> = Promise.resolve();
 
-  constructor(parts: CutterParts) {
+  constructor(parts: CompactorParts) {
     this.#parts = parts;
     this.#wal = parts.wal;
     this.#window = parts.window;
@@ -68,9 +68,9 @@ export class LogCutter {
     const expired = this.#maybeEndPeriod(index);
     const isLong = index - mark.index >= this.#parts.limits.snapshotCount || this.#window.bytes > logBytesMax;
     const due = isLong || (expired > 0 && this.#window.bytes > 2 * oldBytesMax);
-    if (this.#cutting || this.#pauses > 0 || !due || index <= mark.index || index < this.#startedAt) return;
+    if (this.#compacting || this.#pauses > 0 || !due || index <= mark.index || index < this.#startedAt) return;
     if (index < this.#window.firstIndex() || index > this.#window.lastIndex()) return;
-    this.#cut(index, expired);
+    this.#compact(index, expired);
   }
 
   /**
@@ -102,7 +102,7 @@ export class LogCutter {
     return this.#removing;
   }
 
-  #cut(index: LogIndex, expired: LogIndex): void {
+  #compact(index: LogIndex, expired: LogIndex): void {
     const window = this.#window;
     const { limits, neededFrom, log, onFailed } = this.#parts;
     const usual = Math.max(
@@ -115,9 +115,9 @@ export class LogCutter {
     const logStart = { index: start, term: window.term(start) };
     const confState = this.#applier.confStateAt(index);
     const mark = { kind: 'cut' as const, index, term: window.term(index), confState, logStart };
-    this.#cutting = true;
+    this.#compacting = true;
     this.#wal.append({ mark, entries: [] }, true, () => {
-      this.#cutting = false;
+      this.#compacting = false;
       if (start >= window.firstIndex()) window.compact(start);
       this.#applier.forgetBefore(index);
       log.debug({ index, logStart: start }, 'cut the log');
