@@ -22,6 +22,8 @@ void t.test(
     const seen = { '/metrics': yes, '/metrics/resource': yes, '/stats/summary': yes };
     t.strictSame(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
     t.strictSame((await codes(configuration))['/configz'], yes);
+    t.equal((await ask(node, '/%6detrics', metrics)).code, yes, 'the decoded path is authorized');
+    t.equal((await ask(node, '/metrics/%zz', metrics)).code, 404, 'an invalid escape');
     t.equal((await ask(node, '/metrics', '')).code, 401, 'no token');
     t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'an invalid token');
     t.match(await ask(node, '/pods', metrics), {

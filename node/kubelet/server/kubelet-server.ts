@@ -19,6 +19,7 @@ import { run } from './run-command.ts';
 import { runningPods } from './running-pods.ts';
 import { stream, streamOpeners } from './streaming.ts';
 import { answerJson, answerText, type KubeletRequest, type KubeletServerOptions } from './kubelet-request.ts';
+import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 
 interface Upgrade {
   readonly socket: Socket;
@@ -145,8 +146,9 @@ export class KubeletServer {
         request.socket.destroy();
         return;
       }
-      if (!(await this.#admits(request, response, node.nodeName, url.pathname))) return;
-      const parts = url.pathname.split('/').filter(Boolean).map(decodeURIComponent);
+      const path = percentDecoded(url.pathname);
+      if (!(await this.#admits(request, response, node.nodeName, path))) return;
+      const parts = path.split('/').filter(Boolean);
       const asked = { options: { ...this.#options, ...node }, request, response, parts, query: url.searchParams };
       const handler = handlers.get(parts[0] ?? '');
       const open = streamOpeners.get(parts[0] ?? '');
