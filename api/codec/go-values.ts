@@ -1,7 +1,8 @@
 /**
  * Decides which fields Go's encoding/json writes. Other comments call the result "Go's form". We keep all objects in
- * this form, so that our responses match kube-apiserver's. Null or empty optional fields are left out, but an empty
- * struct (`status: {}`) and an empty required list (`containers: null`) are written.
+ * this form, so that our responses match kube-apiserver's. Null or empty optional fields are left out. But Go writes
+ * a zero in a pointer field (`replicas: 0`), an empty struct (`status: {}`) and an empty required list
+ * (`containers: null`).
  */
 import { memoizedByObject } from '../../base/memoized.ts';
 import { structOf, type SchemaField, type StructSchema, type TypeNode } from '../schema/schema.ts';

@@ -1,4 +1,4 @@
-/** A longer list is sent in parts, uncompressed. Joining and compressing it would take seconds and several copies. */
+/** A list of more bytes is sent in parts, uncompressed, because joining and compressing it costs time and memory. */
 export const wholeBytesMax = 32 * 1024 * 1024;
 
 /** A streamed body, for watches and logs. */

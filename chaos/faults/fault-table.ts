@@ -32,7 +32,10 @@ export interface FaultKind {
   readonly verb?: string;
   /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;
-  /** true if this fault never runs at the same time as another. The default is true if it hits all replicas */
+  /**
+   * true if no other fault starts while this one runs; the default for faults that hit all replicas. Such a fault also
+   * waits for the active faults to end, unless it has a fixed start time
+   */
   readonly alone?: boolean;
 }
 

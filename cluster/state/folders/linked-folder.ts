@@ -19,7 +19,7 @@ export const linkedFolders = (folder: string): string[] =>
 
 /**
  * If `cluster.json` in `folder` is a symlink, returns the folder that contains its target. If a project's `.kuorum` has
- * lost that symlink, any other one into a data folder serves instead.
+ * no `cluster.json`, returns the first data folder into which one of its other symlinks points.
  */
 export function linkTarget(folder: string): string | undefined {
   const target = targetOf(folder, 'cluster.json');

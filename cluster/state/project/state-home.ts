@@ -24,7 +24,10 @@ export function clustersFolder(): string {
   return join(isAbsolute(state) ? state : homePath('~/.local/state'), 'kuorum', 'clusters');
 }
 
-/** False if there is no home folder, or it belongs to another user, as after `sudo -E`. */
+/**
+ * True if this user can write to `clustersFolder()`, or create it. A folder in another user's home does not count, as
+ * after `sudo -E`.
+ */
 export function hasStateHome(): boolean {
   const folder = nearestExisting(clustersFolder());
   try {
@@ -75,7 +78,10 @@ const clustersWhere = (fits: (origin: Origin, dataDir: string) => boolean): stri
 export const clustersOfProject = (project: string): string[] =>
   clustersWhere(({ links }) => links !== undefined && isSameFile(dirname(links), project));
 
-/** Returns the folders, named by the user, of the clusters that were last started with this configuration file. */
+/**
+ * Returns the data folders of the clusters that were last started with this configuration file. Skips clusters that a
+ * project's `.kuorum` links to.
+ */
 export const clustersOfFile = (path: string): string[] =>
   clustersWhere(({ links, file }, dataDir) => !links && !!file && isSameFile(resolve(dataDir, file), homePath(path)));
 

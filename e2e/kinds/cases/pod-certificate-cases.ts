@@ -10,7 +10,7 @@ const path = 'namespaces/{ns}/podcertificaterequests';
 const older = new ResourceCases(`/apis/certificates.k8s.io/v1beta1/${path}`);
 const newer = new ResourceCases(`/apis/certificates.k8s.io/v1/${path}`);
 
-/** Public keys in the older form, each with a proof of possession: a signature over the pod UID `u`. */
+/** Public keys in the older form. A proof of possession is a signature over the pod UID `u`, or a placeholder. */
 const keys = {
   p256: {
     pkixPublicKey:

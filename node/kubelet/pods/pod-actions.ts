@@ -238,7 +238,7 @@ export class PodActions {
     }
   }
 
-  /** Replaces a simulated pod's containers by real ones, after its images have arrived. */
+  /** Removes a simulated pod's sandboxes once its images have arrived. The next plan starts real containers. */
   async #startAnew(record: PodRecord, observed: ObservedPod): Promise<void> {
     const { cri, files } = this.#options;
     const { pod, waiting, restarts, pulls, stopping } = record;
