@@ -8,6 +8,7 @@ import { parseClusterConfig } from '../files.ts';
 import { stateOf } from '../processes/processes.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { missingMajority } from './majority.ts';
+import { layoutOn } from './testing/fake-machines.ts';
 
 const skip = process.platform === 'win32' && 'needs SIGSTOP';
 
@@ -25,4 +26,15 @@ void t.test('missingMajority advises to resume paused replicas and to start stop
     missingMajority(layout),
     /needs a majority\. replica-2 is paused; .*`kuorum resume replica-2`\. Start replica-3$/,
   );
+});
+
+void t.test('missingMajority does not claim that the replicas of unreachable machines are stopped', (t) => {
+  const layout = layoutOn('a', 'A B C', t.testdir());
+  const cause = 'the cluster has no majority without b or c, which this machine cannot reach';
+  t.equal(missingMajority(layout), `${cause}. Start the link with \`kuorum up\``);
+  mkdirSync(layout.runDir, { recursive: true });
+  const { pid } = process;
+  writeFileSync(join(layout.runDir, 'link.json'), JSON.stringify({ pid, started: processStartOf(pid) }));
+  t.equal(missingMajority(layout), `${cause}. Check that they are running and reachable`);
+  t.end();
 });

@@ -4,7 +4,7 @@ import { hasOwnStore } from '../state/config/external-store.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { pausedText } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { machineWith, mayAnswer } from '../processes/other-machines.ts';
+import { awaitedMachines, awaitedText, machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 import { votersOf } from './replica-roles.ts';
 
@@ -12,11 +12,18 @@ import { votersOf } from './replica-roles.ts';
 export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
   hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
 
-/** Returns a message that names the replicas to resume or start. Undefined if a majority runs. */
+/**
+ * Returns a message that names the replicas to resume or start, or the machines to reach. Undefined if a majority runs.
+ */
 export function missingMajority(layout: Layout): string | undefined {
   const members = votersOf(layout);
   const idle = members.filter((name) => !mayAnswer(layout, name));
   if (members.length - idle.length >= quorumOf(layout.config, members)) return undefined;
+  const awaited = awaitedMachines(layout);
+  if (awaited.length > 0) {
+    const hasLink = stateOf(layout, linkName).state === 'running';
+    return `${awaitedText(awaited)}. ${hasLink ? 'Check that they are running and reachable' : 'Start the link with `kuorum up`'}`;
+  }
   const paused = idle.filter((name) => stateOf(layout, name).state === 'paused');
   const places = idle
     .filter((name) => !paused.includes(name))

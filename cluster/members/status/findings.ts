@@ -7,7 +7,7 @@ import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts, takenText } from '../../processes/ports.ts';
-import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
+import { awaitedMachines } from '../../processes/other-machines.ts';
 import { ownComponents } from '../../processes/own-components.ts';
 import { buildOf, everyComponent, runningComponents, stateOf, stopReasonOf } from '../../processes/processes.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
@@ -119,10 +119,9 @@ function outageOf(layout: Layout, replicas: readonly ReplicaStatus[]): Finding[]
   const isAlone = layout.config.machines === undefined;
   // only the link process knows which machines answer
   if (!isAlone && stateOf(layout, linkName).state !== 'running') return [];
-  const awaited = awaitedMachines(layout);
-  if (awaited.length > 0) return [fault('machines', awaitedText(awaited), 'Check that they are running and reachable')];
+  const topic = awaitedMachines(layout).length > 0 ? 'machines' : 'processes';
   const [missing, ...advice] = missingMajority(layout)?.split('. ') ?? [];
-  if (missing !== undefined) return [fault('processes', missing, advice.join('. '))];
+  if (missing !== undefined) return [fault(topic, missing, advice.join('. '))];
   const running = replicas.find(({ state }) => state === 'running');
   if (!isAlone || running === undefined || replicas.some(({ apiReady }) => apiReady)) return [];
   return [fault('processes', 'no API server is ready', `kuorum logs ${running.name} --tail 50`)];
