@@ -34,3 +34,9 @@ void t.test('stopping a cluster ends its namespaces, even if run/ is deleted', {
   t.equal(processStateOf(own!), 'gone');
   t.not(processStateOf(other!), 'gone');
 });
+
+void t.test('a node of a stopped fleet neither starts nor resumes alone', async (t) => {
+  const cluster = new Cluster(saveState({ ...parseClusterConfig('nodes: {count: 60}', 'c'), dataDir: t.testdir() }));
+  for (const action of ['startComponent', 'resume'] as const)
+    await t.rejects(cluster[action]('node-3'), { message: /which is stopped\. Run `kuorum start nodes`$/ });
+});

@@ -219,12 +219,17 @@ export class Cluster {
   /**
    * Simulates a kill, pause or stop of a node in a fleet (simulated nodes that share one process). An undefined `halt`
    * resumes the node. Does nothing and returns false if the component has its own process. Throws a UserError for a
-   * removed replica, unless it is to be stopped.
+   * removed replica, unless it is to be stopped, and for a node that cannot resume because its fleet does not run.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (halt !== 'stopped') refuseRoot(this.layout.dataDir); // sudo may stop a user's components, and nothing else
     if (halt !== 'stopped' && this.stateOf(name).state === 'stopped') refuseRemovedReplica(this.layout, name);
     if (!isInFleet(this.layout, name)) return false;
+    const { state } = this.stateOf(fleetName);
+    if (halt === undefined && state !== 'running') {
+      const command = `kuorum ${state === 'paused' ? 'resume' : 'start'} ${fleetName}`;
+      throw new UserError(`${name} runs in the process \`${fleetName}\`, which is ${state}. Run \`${command}\``);
+    }
     setHalt(this.layout, name, halt);
     return true;
   }
