@@ -4,10 +4,11 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
 import { ensurePki, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
+import { setReplicaRole } from '../members/replica-roles.ts';
 import { checkClock, checkRanges, checkResumesJoin, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
-import { checkLinkPort, listeningOf, machineName } from './invite.ts';
+import { checkLinkPort, invite, listeningOf, machineName } from './invite.ts';
 import { mirroredOf } from './mirror.ts';
 import { signForWorker } from './worker-certificates.ts';
 
@@ -113,3 +114,23 @@ void t.test('a repeated join refuses flags that it would ignore', async (t) => {
   t.throws(join({ nodes: 0 }), /in the cluster with --nodes 1\./);
   t.throws(join({ runtime: 'simulated' }), /kuorum up --runtime simulated/);
 });
+
+void t.test(
+  'invite names the command that completes the replicas',
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
+    const options = { address: ['198.51.100.1'], isReplica: false, lifeMs: 1000 };
+    for (const [role, message] of [
+      ['removed', /`kuorum member add replica-3`$/],
+      ['joins', /^replica-3 .* Run `kuorum up`$/],
+    ] as const) {
+      setReplicaRole(layout, 'replica-3', role);
+      await t.rejects(
+        invite(layout, options, () => {}),
+        { message },
+        role,
+      );
+    }
+  },
+);

@@ -16,7 +16,7 @@ import { ensureIdentity, hashOf, newSecret } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
 import { isHost, isMachineName, isPort } from '../link/shapes.ts';
 import { tokenText } from '../link/token.ts';
-import { replicaRoles } from '../members/replica-roles.ts';
+import { refuseRemovedReplica, replicaRoles } from '../members/replica-roles.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { StoreAdmin } from '../members/store-admin.ts';
 import { withAdminClient } from '../state/pki/admin-client.ts';
@@ -102,10 +102,10 @@ async function checkCanInvite(layout: Layout): Promise<void> {
   if (runningComponents(layout).some((name) => buildOf(layout, name) === undefined)) {
     throw new UserError('an older version of Kuorum runs this cluster. Run `kuorum upgrade` first');
   }
-  if (machines === undefined && Object.keys(replicaRoles(layout)).length > 0) {
-    throw new UserError(
-      'a replica has been removed, or is still joining or leaving. See `kuorum member list`, and run `kuorum up`',
-    );
+  const [changed] = Object.keys(replicaRoles(layout));
+  if (machines === undefined && changed !== undefined) {
+    refuseRemovedReplica(layout, changed);
+    throw new UserError(`${changed} is still joining or leaving. Run \`kuorum up\``);
   }
   await new StoreAdmin(layout).list();
 }
