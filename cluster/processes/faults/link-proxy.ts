@@ -127,14 +127,14 @@ export class LinkProxy {
   set(mode: LinkMode, delayMs = 0): void {
     this.#mode = mode;
     this.#delayMs = delayMs;
-    if (mode === 'reset') this.resetAll();
+    if (mode === 'reset') this.#resetAll();
     for (const { pipes } of this.#connections) for (const pipe of pipes) pipe.set(mode, delayMs);
     if (mode === 'drop') return;
     for (const socket of this.#waiting) this.#join(socket);
     this.#waiting.clear();
   }
 
-  resetAll(): void {
+  #resetAll(): void {
     for (const { sockets } of this.#connections) for (const socket of sockets) socket.resetAndDestroy();
     for (const socket of this.#waiting) socket.resetAndDestroy();
     this.#waiting.clear();

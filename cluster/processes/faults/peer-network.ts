@@ -48,10 +48,6 @@ export class PeerNetwork {
     this.#between(from, to).set(mode, delayMs);
   }
 
-  reset(from: string, to: string): void {
-    this.#between(from, to).resetAll();
-  }
-
   /** Cuts a replica off from all others. */
   cutOff(replica: string): void {
     this.#cutOff.add(replica);
