@@ -13,6 +13,7 @@ const status = {
 void t.test('statusLine is never wider than the terminal, and drops the least important parts first', (t) => {
   const whole = '●  replicas 3/3  leader replica-1 (term 12)  revision 123456  nodes 1/2 ready  pulling nginx:1 (42 %)';
   t.equal(stripVTControlCharacters(statusLine(status)), whole);
+  t.equal(stripVTControlCharacters(statusLine(status, 0)), whole, 'a terminal without a size');
   for (let columns = 1; columns <= 120; columns++) {
     const line = stripVTControlCharacters(statusLine(status, columns));
     t.ok(line.length < Math.max(2, columns), `${columns} columns: ${line}`);

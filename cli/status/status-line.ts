@@ -26,15 +26,15 @@ const shorteningOrder = [2, 1, 4, 3, 3, 1, 0];
 const join = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('  ');
 
 /**
- * Returns the status line of `kuorum up` with at most `columns` characters.
+ * Returns the status line of `kuorum up` with at most `columns` characters. A terminal without a size reports 0.
  * A longer line would wrap, and each redraw would leave a stale row on the screen.
  */
-export function statusLine(status: ClusterStatus, columns = Infinity): string {
+export function statusLine(status: ClusterStatus, columns = 0): string {
   const parts = partsOf(status);
   const step = parts.map(() => 0);
   const texts = (): string[] => parts.map((variants, i) => variants[Math.min(step[i] ?? 0, variants.length - 1)] ?? '');
   // leave room for the health dot, and keep the last column free, because some terminals wrap when it is filled
-  const widthMax = columns - '●  '.length - 1;
+  const widthMax = (columns || Infinity) - '●  '.length - 1;
   for (const index of shorteningOrder) {
     if (join(texts()).length <= widthMax) break;
     step[index] = (step[index] ?? 0) + 1;
