@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { isLabelValue, isQualifiedName } from '../../api/meta/names.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../client/types.ts';
@@ -15,7 +16,7 @@ import { componentLog } from '../log-format.ts';
 import { exitOnUncaughtError, runUntilSignal, type Part } from '../../cluster/process.ts';
 
 /** Parses --container-runtime-endpoint: `embedded`, `oci`, or a socket path with or without `unix://`. */
-export function runtimeEndpoint(text: string): KubeletOptions['runtimeEndpoint'] {
+function runtimeEndpoint(text: string): KubeletOptions['runtimeEndpoint'] {
   if (text === 'embedded' || text === 'oci') return text;
   if (text.startsWith('unix:///')) return text as `unix://${string}`;
   if (text.startsWith('/')) return `unix://${text}`;
@@ -28,14 +29,13 @@ function waitsForCloud(values: FlagValues): boolean {
   throw new UserError(`--cloud-provider must be external or empty, not ${JSON.stringify(provider)}`);
 }
 
-function labelsFrom(list: readonly string[]): Record<string, string> {
-  return Object.fromEntries(
-    list.map((item) => {
-      const [key = '', value, more] = item.split('=');
-      if (value === undefined || more !== undefined) throw new UserError(`--node-labels: "${item}" is not key=value`);
-      return [key, value];
-    }),
-  );
+/** Parses an item of --node-labels. As in the kubelet, a key alone has an empty value. */
+export function labelFrom(item: string): [string, string] {
+  const [key = '', ...rest] = item.split('=').map((part) => part.trim());
+  const value = rest.join('=');
+  const [problem] = [...isQualifiedName(key), ...isLabelValue(value)];
+  if (problem !== undefined) throw new UserError(`--node-labels: "${item}" is invalid: ${problem}`);
+  return [key, value];
 }
 
 const selfSignedYears = 1;
@@ -88,7 +88,7 @@ export async function runKubelet(values: FlagValues): Promise<void> {
     nodeName,
     server,
     nodeIp: values.text('node-ip'),
-    labels: labelsFrom(values.list('node-labels')),
+    labels: Object.fromEntries(values.list('node-labels').map(labelFrom)),
     waitsForCloud: waitsForCloud(values),
     runtimeEndpoint: runtimeEndpoint(settings.containerRuntimeEndpoint),
     dataDir: values.text('root-dir'),
