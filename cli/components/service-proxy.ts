@@ -1,3 +1,4 @@
+import { throwUserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { serveHealth } from '../../node/proxy/health-servers.ts';
@@ -30,9 +31,11 @@ export async function runProxy(values: FlagValues): Promise<void> {
   const { ProxyMetrics, serveMetrics } = await import('../../node/proxy/proxy-metrics.ts');
   const metrics = new ProxyMetrics();
   const mode = settings.mode ?? installedMode();
+  const endMetrics =
+    metricsAddress === '' ? undefined : await serveMetrics(metricsAddress, metrics, () => mode).catch(throwUserError);
   const proxy = startServiceProxy({ client, ...settings, metrics, log });
-  const endMetrics = metricsAddress === '' ? undefined : await serveMetrics(metricsAddress, metrics, () => mode);
-  const health = healthAddress === '' ? undefined : await serveHealth(healthAddress, proxy.started);
+  const health =
+    healthAddress === '' ? undefined : await serveHealth(healthAddress, proxy.started).catch(throwUserError);
   const parts = [
     { name: 'client', stop: () => client.close() },
     { name: 'Service proxy', stop: () => proxy.stop() },

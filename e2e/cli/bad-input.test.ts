@@ -85,6 +85,9 @@ void t.test('a port in use is reported, and nothing is created', async (t) => {
   }
   t.notOk(existsSync(join(cluster.dataDir, 'cluster.json')));
   t.equal((await cluster.tryRun(...up, '--port', '0')).code, 0, '--port 0 finds a free port');
+  t.teardown(await listening(cluster.port));
+  const proxy = ['proxy', '--kubeconfig', cluster.kubeconfig, '--metrics-bind-address', `127.0.0.1:${cluster.port}`];
+  refused(t, await kuorum(proxy), /^kuorum: cannot listen on .*EADDRINUSE/, "the proxy's metrics");
 });
 
 void t.test('each invalid API request gets one Status, and no data is lost', async (t) => {
