@@ -61,7 +61,8 @@ function answer(folder: string, recordedAt: string, request: IncomingMessage, re
   }
   const file = join(folder, logPath(namespace, pod, container, searchParams.get('previous') === 'true'));
   if (!existsSync(file)) {
-    response.writeHead(404).end('the recording has no log of this container\n');
+    // not 404, because the API server replaces the text of that response
+    response.writeHead(400).end('the recording has no log of this container\n');
     return;
   }
   const lines = selectLines(readFileSync(file, 'utf8'), queryOf(searchParams, recordedAt));

@@ -28,6 +28,11 @@ kind: Namespace
 metadata:
   name: shop
 ---
+apiVersion: v1
+kind: Pod
+metadata: { name: web, namespace: default }
+spec: { nodeName: node-1, containers: [{ name: web, image: nginx }] }
+---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: books.example.com }
@@ -173,6 +178,9 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
       data: { greeting: 'bye' },
     });
     t.match(await client.request('GET', '/apis/example.com/v1/namespaces/shop/books/one'), { pages: 7 });
+    await t.rejects(client.request('GET', '/api/v1/namespaces/default/pods/web/log?previous=true'), {
+      message: /the recording has no log of this container/,
+    });
     const { versions } = (await client.request('GET', '/apis/example.com')) as { versions: unknown };
     t.strictSame(
       versions,
