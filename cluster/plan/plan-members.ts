@@ -95,11 +95,18 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
   return order;
 }
 
-/** Returns the steps that turn a non-voting replica into a voter. Throws if the store would refuse a new member. */
+/** Returns the steps that turn a non-voting replica into a voter. Throws if a new member could not join. */
 function admit(observed: ObservedMembers, replica: string, isNew: boolean): Step[] {
   const down = votersIn(observed).filter((name) => name !== replica && isDown(observed, name));
   if (isNew && down.length > 0) {
     throw refusal(`the store accepts no new member while an existing member is down. ${startAdvice(observed, down)}`);
+  }
+  // a new member starts only if its --initial-cluster lists all members
+  const foreign = observed.members.find(({ name }) => observed.views[name]?.state === 'not asked');
+  if (foreign !== undefined && (isNew || replica in observed.damaged || !memberIn(observed, replica)?.hasStarted)) {
+    throw new UserError(
+      `${replica} cannot join while the store has the member ${foreign.name}, which is not a replica. Remove that member with \`etcdctl member remove\``,
+    );
   }
   return [
     { do: 'add-learner', replica },

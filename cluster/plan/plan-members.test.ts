@@ -1,0 +1,29 @@
+import t from 'tap';
+import { type ObservedMembers, planMembers } from './plan-members.ts';
+
+void t.test('planMembers removes no member that could not rejoin because of a member of another tool', (t) => {
+  const foreign = 'https://127.0.0.1:1';
+  const members = ['replica-1', 'replica-2', 'replica-3', foreign].map((name) => ({
+    name,
+    isLearner: name === foreign,
+    hasStarted: true,
+  }));
+  const observed: ObservedMembers = {
+    members,
+    views: { [foreign]: { state: 'not asked', why: 'it is not a replica' } },
+    roles: {},
+    damaged: {},
+    danglingLinks: {},
+    healing: [],
+    paused: [],
+    table: undefined,
+    answering: [],
+  };
+  const message = /^replica-3 cannot join .* the member https:\/\/127\.0\.0\.1:1, .*`etcdctl member remove`$/;
+  t.throws(() => planMembers({ do: 'replace', replica: 'replica-3' }, observed), { message });
+  const add = { do: 'add', replica: 'replica-3' } as const;
+  t.throws(() => planMembers(add, { ...observed, roles: { 'replica-3': 'leaves' } }), { message });
+  const resumed = planMembers(add, { ...observed, roles: { 'replica-3': 'joins' } });
+  t.equal(resumed.at(-1)?.do, 'promote', 'a member that has started can finish its join');
+  t.end();
+});
