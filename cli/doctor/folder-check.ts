@@ -60,6 +60,7 @@ export async function checkFolder(dataDir: string): Promise<Finding[]> {
   } catch (error) {
     // show the folder's path, not that of the temporary file
     const named = Object.assign(error as NodeJS.ErrnoException, { path: place });
-    return [faultOf('folder', machineErrorText(named) ?? messageOf(error))];
+    const folder = faultOf('folder', machineErrorText(named) ?? messageOf(error));
+    return named.code === 'ENOSPC' ? [folder, spaceOf(place)] : [folder]; // the disk may lack inodes instead of bytes
   }
 }
