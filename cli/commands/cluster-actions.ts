@@ -136,8 +136,12 @@ async function startWithoutHealing(dataDir: string, component: string): Promise<
     return { layout, begun: undefined };
   });
   if (begun === undefined) return;
-  const missing = layout.replicas.some(({ name }) => name === begun.component) ? missingMajority(layout) : undefined;
-  if (missing !== undefined) print(`${begun.component} is waiting for other replicas: ${missing}`);
+  const missing = missingMajority(layout);
+  const isComponent = ({ name }: { readonly name: string }): boolean => name === component;
+  if (missing !== undefined && layout.nodes.some(isComponent))
+    return print(`${component} started, but cannot become ready yet: ${missing}`);
+  if (missing !== undefined && layout.replicas.some(isComponent))
+    print(`${component} is waiting for other replicas: ${missing}`);
   const ms = await endStart(layout, begun);
   // record the first start, so that a missing Raft log counts as data loss from now on
   await changeCluster(dataDir, (now) => Promise.resolve(noteStarted(now)));

@@ -17,7 +17,9 @@ void t.test('commands say what to do while components are down', { skip }, async
     await run('down');
     rmSync(dataDir, { recursive: true, force: true });
   });
-  t.hasStrict(await run('up', '--detach', '--port', '0', '--replicas', '3', '--nodes', '0'), { code: 0 });
+  t.hasStrict(await run('up', '--detach', '--port', '0', '--replicas', '3', '--nodes', '1', '--runtime', 'simulated'), {
+    code: 0,
+  });
 
   for (const [fault, repair] of [
     ['pause', 'resume'],
@@ -60,6 +62,12 @@ void t.test('commands say what to do while components are down', { skip }, async
   t.match(examined, { code: 1, stdout: /✗ processes +only 1 of 3 replicas are running/ });
   t.ok(examined.stdout.includes(`Add --data-dir ${dataDir} to the kuorum commands above`));
   t.match(await run('url', 'web'), { code: 1, stderr: /only 1 of 3 replicas are running.*`kuorum resume replica-2`/ });
+
+  await run('kill', 'node-1');
+  t.match(await run('start', 'node-1'), {
+    code: 0,
+    stdout: /^node-1 started, but cannot become ready yet: only 1 of 3/,
+  });
 
   await run('down');
   t.match(await run('why'), { code: 2, stderr: /replica-1 does not run\. Run `kuorum up`/ });
