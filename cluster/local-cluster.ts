@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../base/clock.ts';
 import { removeOrEmpty } from '../base/files/data-folder.ts';
 import { namesIn } from './state/folders/folder-content.ts';
 import { throwIfFault } from '../base/system/finding.ts';
@@ -165,15 +164,10 @@ export class Cluster {
     return isCutOff(this.layout, name);
   }
 
-  /**
-   * Replaces a replica by a new member, which copies the data of the others.
-   * Resolves with the milliseconds until it is ready.
-   */
-  async replace(name: string, say: ReportProgress = quiet): Promise<number> {
+  /** Replaces a replica by a new member, which copies the data of the others. */
+  async replace(name: string): Promise<void> {
     if (!this.layout.replicas.some((each) => each.name === name)) throw new UserError(`unknown replica "${name}"`);
-    const began = systemClock.monotonicMs();
-    await changeMembers(this.layout, { do: 'replace', replica: name }, { say, detail: say, what: '`kuorum replace`' });
-    return systemClock.monotonicMs() - began;
+    await changeMembers(this.layout, { do: 'replace', replica: name }, { say: quiet, what: '`kuorum replace`' });
   }
 
   /** Returns the component's last log lines since its start. */
