@@ -47,3 +47,9 @@ void t.test('a running component keeps its layout if cluster.json is truncated, 
   saveState({ ...config, replicas: 5 });
   t.equal(latest().replicas.length, 5);
 });
+
+void t.test('loadState says that cluster.json is missing, whichever replica has data', (t) => {
+  const dataDir = t.testdir({ 'replica-4': { raft: {} } });
+  t.throws(() => loadState(dataDir), /its cluster\.json is missing, but its data is there/);
+  t.end();
+});

@@ -14,6 +14,7 @@ import {
   tableFileOf,
 } from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
+import { namesIn } from '../folders/folder-content.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
 import { layoutOf, placesOf, podCidrOf, type Layout } from './layout.ts';
@@ -163,7 +164,9 @@ export function findState(folder: string): Layout | undefined {
 export function loadState(dataDir: string): Layout {
   const layout = findState(dataDir);
   if (layout === undefined) {
-    const hasReplicas = existsSync(join(dataDir, 'replica-1', 'raft'));
+    const hasReplicas = namesIn(dataDir).some(
+      (name) => /^replica-\d+$/.test(name) && existsSync(join(dataDir, name, 'raft')),
+    );
     const why = hasReplicas ? 'its cluster.json is missing, but its data is there' : suggestFolder(dataDir);
     const where = why === undefined ? '' : ` (${why})`;
     throw new UserError(
