@@ -15,5 +15,9 @@ for (const size of [2, 2 ** 20]) {
     await t.rejects(unpackRecording(join(folder, 'text'), join(folder, 'a')), /is damaged: incorrect header check$/);
     await writeRecording(file, [...files, ...files], 0);
     await t.rejects(unpackRecording(file, join(folder, 'b')), /is damaged: EEXIST/);
+    for (const path of ['../outside.log', 'pods/../../outside.log']) {
+      await writeRecording(file, [{ path, content: randomBytes(size) }], 0);
+      await t.rejects(unpackRecording(file, join(folder, 'c')), /is damaged: unexpected entry/, path);
+    }
   });
 }

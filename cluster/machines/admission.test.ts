@@ -57,6 +57,7 @@ void t.test('a worker gets no CA key, no access to the store, and no certificate
   for (const name of ['node-1', 'apiserver', 'apiserver-etcd-client', 'constructor']) {
     await t.rejects(signForWorker(layout, worker, { wishes: [{ name, publicKey: 'AA==' }] }), /w has no certificate/);
   }
+  await t.rejects(signForWorker(layout, a, { wishes: [] }), /only for workers/);
 });
 
 void t.test('a machine with a wrong clock (k3s#5163) or an address in the cluster’s CIDRs cannot join', (t) => {
