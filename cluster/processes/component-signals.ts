@@ -25,8 +25,11 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
     throw new UserError(`--kubelet-only needs a node, and ${plainName(component)} is not a node`);
   }
   if (kubeletOnly || node.pid === undefined) {
+    const isPaused = stateOf(layout, component).state === 'paused';
     const pid = signalComponent(layout, component, 'SIGKILL');
     await untilGone(pid); // wait, because the caller may restart the component at once
+    // only the kubelet's state shows a pause, so without this, paused containers would stay paused unnoticed
+    if (isPaused && node.pid !== undefined) await resumeComponent(layout, component);
     return pid;
   }
   const pid = stateOf(layout, component).pid ?? node.pid;

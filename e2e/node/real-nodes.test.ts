@@ -118,12 +118,14 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await kuorum('pause', 'node-1', ...at);
   t.equal(one()?.state, 'T', 'pausing a node also pauses its containers');
   await kuorum('resume', 'node-1', ...at);
+  t.not(one()?.state, 'T');
 
+  await kuorum('pause', 'node-1', ...at);
   t.match(
     await kuorum('kill', '--kubelet-only', 'node-1', ...at),
     /^kubelet of node-1 killed[^]*`kuorum start node-1`/,
   );
-  t.match(one(), { pid, state: /^S$/ }, 'containers outlive the kubelet');
+  t.match(one(), { pid, state: /^[RS]$/ }, 'containers outlive the kubelet, and its pause');
   await kuorum('start', 'node-1', ...at);
   t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), '`kuorum start` waits for the kubelet');
   t.equal(one()?.pid, pid, 'the restarted kubelet adopts the running containers');
