@@ -64,9 +64,10 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
   const others = otherMachines(machines);
   const path = addressFileOf(layout.dataDir);
   const file = readAddressFile(path);
-  if (machines === undefined || file === undefined || others.length === 0) {
+  if (machines === undefined || others.length === 0) {
     throw new UserError('this cluster has no other machine; `kuorum invite` adds one');
   }
+  if (file === undefined) throw new UserError(`${path} is missing. Restore it, or run \`kuorum reset\` and join again`);
   const identity = await ensureIdentity(join(layout.dataDir, linkName));
   const knownOf = (key: string): Address =>
     file.addresses.find((each) => each.key === key) ?? { key, hosts: [], port: file.port, stamp: 0 };
