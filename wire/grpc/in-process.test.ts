@@ -147,5 +147,9 @@ void t.test('open calls end when the server or their caller closes, and later ca
   await heardByOther.over;
   for (const calls of [one, other, port.connect(caller)]) {
     await t.rejects(calls.unary('/Echo', bytes('hi'), 1000), { code: grpcCode.unavailable, message: /ECONNREFUSED/ });
+    const late = listener();
+    calls.stream('/Shout', {}, late).write(bytes('a'));
+    await late.over;
+    t.strictSame(late.heard, ['end: ECONNREFUSED: the server in this process is closed']);
   }
 });

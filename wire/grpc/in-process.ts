@@ -242,7 +242,9 @@ class InProcessCalls {
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;
   readonly #callers = new Set<InProcessCalls>();
-  #methods: Methods | undefined;
+  /** kept after the server closes, so that a later stream ends as refused and does not throw "unknown method" */
+  #methods: Methods = new Map();
+  #isOpen = false;
 
   constructor(serve: (options: GrpcServerOptions) => Promise<GrpcServer>) {
     this.#serve = serve;
@@ -250,7 +252,7 @@ export class InProcessPort {
 
   /** true while a server that was started through `serve` is running */
   get isOpen(): boolean {
-    return this.#methods !== undefined;
+    return this.#isOpen;
   }
 
   /**
@@ -260,8 +262,9 @@ export class InProcessPort {
     const server = await this.#serve(options);
     if (options.methods.length === 0) return server;
     this.#methods = new Map(options.methods.map((method) => [method.path, method]));
+    this.#isOpen = true;
     const close = (graceMs?: number): Promise<void> => {
-      this.#methods = undefined;
+      this.#isOpen = false;
       for (const caller of this.#callers) caller.close();
       return server.close(graceMs);
     };
@@ -269,9 +272,9 @@ export class InProcessPort {
   }
 
   connect(caller: Caller): InProcessCalls {
-    const calls = new InProcessCalls(this.#methods ?? new Map(), caller, () => this.#callers.delete(calls));
-    if (this.#methods === undefined) calls.close();
-    else this.#callers.add(calls);
+    const calls = new InProcessCalls(this.#methods, caller, () => this.#callers.delete(calls));
+    if (this.#isOpen) this.#callers.add(calls);
+    else calls.close();
     return calls;
   }
 }
