@@ -11,6 +11,7 @@ export async function atMost(
   const late = new Promise<void>((resolve) => (stopWaiting = resolve));
   const cancel = clock.after(Math.max(0, delayMs), stopWaiting);
   signal?.addEventListener('abort', stopWaiting, { once: true });
+  if (signal?.aborted) stopWaiting();
   try {
     await Promise.race([work, late]);
   } catch {
