@@ -1,8 +1,9 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
-import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
+import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { DeviceClass } from '../../types/resource-v1.ts';
+import { isExtended } from '../../validation/resource-names.ts';
 import { kind } from '../kind.ts';
 import { listOf, requestsMax, validateOpaque, validateSelectors } from './device-claim-validation.ts';
 
@@ -20,9 +21,7 @@ function validateClass({ metadata, spec }: DeviceClass): FieldError[] {
   if (!extendedName.test(name)) {
     return [...errors, invalid(at, name, "a name must be a domain-prefixed path, such as 'example.com/my-prop'")];
   }
-  return isQualifiedName(name).length === 0 && !/(^|\.)kubernetes\.io\//.test(name) && !name.startsWith('requests.')
-    ? errors
-    : [...errors, invalid(at, name, 'must be a valid extended resource name')];
+  return isExtended(name) ? errors : [...errors, invalid(at, name, 'must be a valid extended resource name')];
 }
 
 export const deviceClass = kind<DeviceClass>({
