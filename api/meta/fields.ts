@@ -60,7 +60,7 @@ export const metadataLabels = fieldPaths('metadata.name', 'metadata.namespace');
 
 /** Splits a selector at its commas. A value can contain `,` and `=` if they are escaped with a backslash. */
 function splitTerms(selector: string): string[] {
-  return (selector.match(/(?:\\[^]|[^\\,])+\\?|\\/g) ?? []).filter((term) => term !== '');
+  return selector.match(/(?:\\[^]|[^\\,])+\\?|\\/g) ?? [];
 }
 
 function unescapeValue(text: string): string {

@@ -185,25 +185,21 @@ export function validateServiceUpdate(service: Service, oldService: Service): Fi
 }
 
 export function validateServiceStatusUpdate(service: Service, old: Service): FieldError[] {
-  const errors: FieldError[] = [];
   const ingress = service.status?.loadBalancer?.ingress ?? [];
   const path = 'status.loadBalancer.ingress';
   if (service.spec?.type !== 'LoadBalancer' && ingress.length > 0) {
-    return [...errors, forbidden(path, "may only be used when `spec.type` is 'LoadBalancer'")];
+    return [forbidden(path, "may only be used when `spec.type` is 'LoadBalancer'")];
   }
   const known = new Set((old.status?.loadBalancer?.ingress ?? []).map((entry) => entry.ip ?? ''));
-  errors.push(
-    ...each(ingress, path, (entry, at) => {
-      const found = entry.ip ? validateIp(entry.ip, `${at}.ip`, known) : [];
-      if (entry.ipMode === undefined) {
-        if (entry.ip) found.push(required(`${at}.ipMode`, 'must be specified when `ip` is set'));
-      } else if (!entry.ip) found.push(forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set'));
-      else found.push(...oneOfIfSet(`${at}.ipMode`, entry.ipMode, ['Proxy', 'VIP']));
-      if (!entry.hostname) return found;
-      found.push(...dnsSubdomain(`${at}.hostname`, entry.hostname));
-      if (parseIp(entry.hostname) === undefined) return found;
-      return [...found, invalid(`${at}.hostname`, entry.hostname, 'must be a DNS name, not an IP address')];
-    }),
-  );
-  return errors;
+  return each(ingress, path, (entry, at) => {
+    const found = entry.ip ? validateIp(entry.ip, `${at}.ip`, known) : [];
+    if (entry.ipMode === undefined) {
+      if (entry.ip) found.push(required(`${at}.ipMode`, 'must be specified when `ip` is set'));
+    } else if (!entry.ip) found.push(forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set'));
+    else found.push(...oneOfIfSet(`${at}.ipMode`, entry.ipMode, ['Proxy', 'VIP']));
+    if (!entry.hostname) return found;
+    found.push(...dnsSubdomain(`${at}.hostname`, entry.hostname));
+    if (parseIp(entry.hostname) === undefined) return found;
+    return [...found, invalid(`${at}.hostname`, entry.hostname, 'must be a DNS name, not an IP address')];
+  });
 }
