@@ -7,7 +7,7 @@
  *
  *     client 1  |--- put a=1 ---|ok, revision 2
  *     client 2        |---- range a ----|ok, revision 2: a=1
- *     client 3  |--- put b=2 ------------------------- ... never answered: `unknown`, it may or may not be in revision 3
+ *     client 3  |--- put b=2 ------------------------- ... no answer: `unknown`, it may or may not be in revision 3
  */
 
 /**

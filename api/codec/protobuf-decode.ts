@@ -221,5 +221,4 @@ function readSchemaOr(
 
 const none = new Uint8Array(0);
 
-/** Decodes raw bytes that are JSON text. */
 export const decodeRawJson = (bytes: Uint8Array): unknown => parseJson(utf8.decode(bytes));

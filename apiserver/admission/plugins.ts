@@ -42,7 +42,6 @@ import { WebhookClient } from '../egress/webhook-client.ts';
 import type { WebhookServices } from './webhook/webhook-invocation.ts';
 import type { WebhookMetrics } from './webhook/webhook-metrics.ts';
 
-/** The services that admission plugins use. */
 export interface AdmissionServices {
   readonly store: ObjectStore;
   readonly egress: Egress;
@@ -59,7 +58,6 @@ export interface AdmissionServices {
 
 export interface PluginEntry {
   readonly name: string;
-  /** true if the plugin is on by default */
   readonly isDefault: boolean;
   readonly make: (services: AdmissionServices) => AdmissionPlugin;
 }

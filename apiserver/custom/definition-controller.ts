@@ -28,7 +28,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 const group = 'apiextensions.k8s.io';
 const resource = 'customresourcedefinitions';
 const readyPollMs = 1_000;
-/** the first delay after a failure, and while the objects of a deleted definition wait for finalizers */
+/** the initial backoff, both after a failure and while a deleted definition's objects wait for their finalizers */
 const retryMs = 1_000;
 const retryMsMax = 60_000;
 const pauseMsAfter = (attempts: number): number => backoffMs(attempts, retryMs, retryMsMax);

@@ -39,6 +39,7 @@ function usesOf(
   times: readonly number[],
   share?: Share,
 ): (Use | null)[] {
+  // without a share of a workload's load or a range such as `100m..900m`, the usage is constant, so compute it once
   const isSteady =
     share === undefined && !Object.values(pod.metadata?.annotations ?? {}).some((text) => text.includes('..'));
   const steady = isSteady ? simulatedUse(pod, container, 0) : undefined;

@@ -48,8 +48,8 @@ export function nearMiss(selector: LabelMatcher, namespace: string, cluster: Clu
 }
 
 /**
- * Returns the workloads of other kinds than `workloadKinds` that are scaled to 0. The selector may match the template
- * of one of their ReplicaSets instead of their own: an Argo Rollout adds a label there.
+ * Returns the matching workloads that are scaled to 0 and whose kind is not in `workloadKinds`. A workload also matches
+ * if one of its ReplicaSets does, because an Argo Rollout adds a label only to the templates of its ReplicaSets.
  */
 function otherIdleWorkloads(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
   const matches = (workload: AnyObject): boolean =>
@@ -63,7 +63,7 @@ function otherIdleWorkloads(selector: LabelMatcher, namespace: string, cluster: 
     .filter((each) => each.spec?.['replicas'] === 0 && (matches(each) || owners.has(uidOf(each))));
 }
 
-/** Returns the workloads whose pod template matches the selector, with at most one Job: they pile up. */
+/** Returns the workloads whose pod template matches the selector. Old Jobs accumulate, so it returns only one Job. */
 export function workloadsOf(selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] {
   const workloads = workloadKinds
     .flatMap((kind) =>

@@ -11,7 +11,6 @@ import { PeriodicTask } from '../../../base/time/periodic-task.ts';
 import { readManifests, type ReadManifests } from './manifest-files.ts';
 import { isMirror } from './manifest.ts';
 
-/** Runs static pods. */
 export interface StaticPodRunner {
   has(uid: string): boolean;
   /** `reportedAs` is the uid of the mirror pod, or '' if there is none now */

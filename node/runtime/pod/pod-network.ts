@@ -32,7 +32,7 @@ const routingV4 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/conf/all/send_redirects
 echo 0 >/proc/sys/net/ipv4/conf/${bridge}/send_redirects`;
-/** Turns off duplicate address detection, so that the bridge can resolve its pods' MAC addresses at once. */
+/** Turns IPv6 and forwarding on. Turns duplicate address detection off, so that the bridge reaches pods at once. */
 const routingV6 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
 echo 0 >/proc/sys/net/ipv6/conf/${bridge}/disable_ipv6

@@ -3,7 +3,6 @@ import type { Log } from '../../../base/log.ts';
 import { MvccError } from '../../mvcc/types.ts';
 import type { AutoCompaction } from '../options/member-options.ts';
 
-/** etcd's --auto-compaction-mode and -retention. */
 export interface AutoCompactorOptions {
   readonly clock: Clock;
   readonly log: Log;
@@ -21,8 +20,8 @@ const revisionEveryMs = 5 * 60_000;
 /**
  * Compacts automatically on the leader, by age or by number of revisions, like etcd's compactors:
  *
- *     periodic, 30 min: records the revision every 3 min; after 30 min, compacts every 30 min up to the revision of 30 min ago
- *     periodic, 24 h:   records the revision every 6 min; after 24 h, compacts every hour up to the revision of 24 h ago
+ *     periodic, 30 min: records the revision every 3 min; compacts every 30 min up to the revision of 30 min ago
+ *     periodic, 24 h:   records the revision every 6 min; compacts every hour up to the revision of 24 h ago
  *     revision, 1000:   compacts every 5 min, and keeps the last 1,000 revisions
  *
  * A periodic compaction can be one recording interval late, and keep that much more history.

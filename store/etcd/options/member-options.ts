@@ -7,6 +7,7 @@ import type { AuthOptions } from './auth-options.ts';
 import { clusterIdOf, memberIdOf } from './member-ids.ts';
 import type { MemberRecord } from './member-record.ts';
 
+/** etcd's --auto-compaction-mode and --auto-compaction-retention. */
 export type AutoCompaction =
   | { readonly mode: 'periodic'; readonly periodMs: number }
   | { readonly mode: 'revision'; readonly revisions: number };
@@ -26,7 +27,7 @@ export interface HttpPolicy {
   readonly origins: readonly string[];
 }
 
-/** Flags of etcd. Optional ones have etcd's defaults. */
+/** A member's settings. Most are flags of etcd. See `memberDefaults` for defaults that are not stated here. */
 export interface EtcdMemberOptions {
   readonly name: string;
   readonly dataDir: string;
@@ -131,8 +132,9 @@ export type BootstrapOptions = Pick<
 /** Joins URLs in sorted order, so that lists can be compared. */
 export const urlsText = (urls: readonly string[]): string => [...urls].sort().join();
 
-/** Computes the ids of a new cluster's members; every member gets the same result.
- * Throws if flags contradict each other.
+/**
+ * Computes the ids of a new cluster and its members; every member gets the same result. Throws if flags contradict each
+ * other.
  */
 export function bootstrapOf(options: BootstrapOptions): Bootstrap {
   const { name, initialCluster, initialAdvertisePeerUrls } = options;
