@@ -39,7 +39,7 @@ void t.test('the same numbers are read from both versions of cgroups', async (t)
 
 void t.test('usageIn reads the stat line of a process whose name contains a parenthesis and a space', (t) => {
   const stat = `7 (a) b) S 1 7 7 0 -1 4194304 100 0 0 0 3 4 5 6 20 0 1 0 100 5000 9 18446744073709551615`;
-  t.strictSame(usageIn([stat, '']), { cpuNs: 18e7, rssBytes: 9 * 4096 });
+  t.strictSame(usageIn([stat, ''], 16_384), { cpuNs: 18e7, rssBytes: 9 * 16_384 });
   t.end();
 });
 

@@ -2,10 +2,12 @@ import { readlink } from 'node:fs/promises';
 import { readNamesOrEmpty, readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { allPids } from '../container/container-processes.ts';
+import { procNumber } from '../../../base/system/proc-number.ts';
 
 /** the length of a clock tick in /proc (USER_HZ = 100), which is the same on all machines that Node.js supports */
 const nsPerTick = 1e7;
-const pageBytes = 4096;
+/** many ARM kernels have pages of 16 or 64 KiB */
+let pageBytes: number | undefined;
 
 export interface ProcessUsage {
   readonly cpuNs: number;
@@ -43,7 +45,8 @@ export class ProcessUsages {
 
   async usageOf(first: number): Promise<ProcessUsage> {
     const pids = await this.pidsOf(first);
-    return usageIn(await Promise.all(pids.map((pid) => readTextOrEmpty(`/proc/${pid}/stat`))));
+    pageBytes ??= (procNumber('/proc/self/smaps', 'KernelPageSize:') ?? 4) * 1024;
+    return usageIn(await Promise.all(pids.map((pid) => readTextOrEmpty(`/proc/${pid}/stat`))), pageBytes);
   }
 
   async openFilesOf(first: number): Promise<OpenFiles> {
@@ -61,7 +64,7 @@ export class ProcessUsages {
 }
 
 /** Sums the usage of processes, given the text of each /proc/PID/stat. CPU time includes children that have exited. */
-export function usageIn(stats: readonly string[]): ProcessUsage {
+export function usageIn(stats: readonly string[], bytesPerPage: number): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;
   for (const text of stats) {
@@ -71,7 +74,7 @@ export function usageIn(stats: readonly string[]): ProcessUsage {
       .split(' ')
       .map(Number);
     for (const ticks of fields.slice(11, 15)) cpuNs += ticks * nsPerTick;
-    rssBytes += (fields[21] ?? 0) * pageBytes;
+    rssBytes += (fields[21] ?? 0) * bytesPerPage;
   }
   return { cpuNs, rssBytes };
 }
