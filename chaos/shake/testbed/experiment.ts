@@ -131,7 +131,7 @@ export class Experiment {
     const { proxy, scenario } = this.#testbed;
     const traffic = this.#traffic;
     const injector = this.#injector;
-    proxy.onRefusedStream = ({ info }, code) => traffic.noteFailure(`${info.verb} ${info.path}: ${code}`);
+    proxy.onRefusedStream = (verb, path, code) => traffic.noteFailure(`${verb} ${path}: ${code}`);
     proxy.answerExec = (pod, command) => {
       const answer = answerToExec(scenario.answers, traffic.step, pod, command);
       this.#testbed.operator.note(`exec in ${pod} gets ${answer ? 'a canned' : 'an empty'} answer: ${command}`);

@@ -84,8 +84,8 @@ export class Proxy {
   intercept: Intercept = (_request, forward) => forward();
   /** called for each request, including streams */
   onRequest: (request: Request) => void = () => {};
-  /** called if the API server refuses a watch, or a request to follow a pod's log */
-  onRefusedStream: (request: Request, code: number) => void = () => {};
+  /** called if the API server refuses a watch, an exec, or another request for a stream */
+  onRefusedStream: (verb: string, path: string, code: number) => void = () => {};
   answerExec: AnswerExec = () => undefined;
   /** the number of forwarded requests that the API server has not answered yet */
   underWay = 0;
@@ -114,7 +114,10 @@ export class Proxy {
     });
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       socket.on('error', () => socket.destroy());
-      tunnels.serve(request, socket, head).catch(() => socket.destroy());
+      tunnels.serve(request, socket, head).then(
+        (code) => code && this.onRefusedStream('connect', request.url!.split('?')[0]!, code),
+        () => socket.destroy(),
+      );
     });
   }
 
@@ -226,7 +229,7 @@ export class Proxy {
         this.#watches.delete(watch);
         source.destroy();
       });
-      if (code >= 400) this.onRefusedStream(request, code);
+      if (code >= 400) this.onRefusedStream(info.verb, info.path, code);
       if (info.verb !== 'watch' || code !== 200) return;
       this.#watches.add(watch);
       if (this.#isHeld(resource)) source.pause();

@@ -11,10 +11,12 @@ import type { ExecAnswer } from '../answers.ts';
 export type AnswerExec = (pod: string, command: string) => ExecAnswer | undefined;
 
 const timeoutMs = 60_000;
+const refusalCodes = [401, 403, 404];
 
 /**
  * Serves the HTTP Upgrade requests (exec, attach, port-forward) of the operator under test.
- * Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output.
+ * Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output. The API server
+ * sees each request first, so exec fails if the operator lacks the permission, or if the pod does not exist.
  */
 export class Tunnels {
   readonly #server: string;
@@ -28,24 +30,31 @@ export class Tunnels {
     this.#ca = ca;
   }
 
+  /** If the API server refuses the request, resolves with its HTTP status code. */
   async serve(
     { url: path, method = 'GET', rawHeaders, headers }: IncomingMessage,
     socket: Duplex,
     head: Buffer,
-  ): Promise<void> {
+  ): Promise<number | undefined> {
     const asked = new URL(`${this.#server}${path}`);
     const pod = /\/pods\/([^/]+)\/exec$/.exec(asked.pathname)?.[1];
-    const url = pod === undefined ? asked : await this.#cannedCommand(pod, asked.searchParams);
     const own = { ...upgradeHeaders(rawHeaders), authorization: headers.authorization ?? '' };
-    const other = await dialUpgrade({ url, method, headers: own, tls: { ca: this.#ca }, timeoutMs });
+    const dial = (url: URL) => dialUpgrade({ url, method, headers: own, tls: { ca: this.#ca }, timeoutMs });
+    let other = await dial(asked);
+    const isRefused = other.kind === 'answered' && refusalCodes.includes(other.code);
+    if (pod !== undefined && !isRefused) {
+      (other.kind === 'answered' ? other.body : other.socket).destroy();
+      other = await dial(await this.#cannedCommand(pod, asked.searchParams));
+    }
     if (other.kind === 'answered') {
       socket.write(`HTTP/1.1 ${other.code} Refused\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n`);
       other.body.pipe(socket);
-      return;
+      return other.code;
     }
     socket.write(Buffer.concat([upgradeHead(other.answer), other.head]));
     other.socket.write(head);
     await joinStreams(socket, other.socket);
+    return undefined;
   }
 
   async close(): Promise<void> {
