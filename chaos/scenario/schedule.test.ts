@@ -63,6 +63,19 @@ void t.test('scheduleLines refuses a run that is too short for one of the faults
   );
 });
 
+void t.test('scheduleLines counts the length of faults that overlap', async (t) => {
+  const lines = (text: string) => {
+    const scenario = parseScenario(text, 'my.yaml', '.');
+    return scheduleLines({ scenario, replicas: 3, seed: 1, durationMs: 20_000, clients: {} });
+  };
+  const random = 'order: random\noverlapChance: 100%\nfaults:';
+  t.throws(() => lines(`${random} [{fault: kill, duration: 30s}]`), /kill would never happen/);
+  t.equal(lines(`${random} [{fault: kill, duration: 12s}]`).length, 3);
+  const nested = 'faults: [{fault: kill, duration: 17s}, {fault: pause, at: 3s, duration: 1s}, stop]';
+  t.throws(() => lines(nested), /stop would never happen/, 'a fault without `at` waits for all earlier ones');
+  t.equal(lines('faults: [{fault: kill, at: 15s, duration: 1s}, {fault: stop, duration: 1s}]').length, 2);
+});
+
 void t.test('snapshot faults need at least three replicas, because another replica sends the snapshot', async (t) => {
   const single = { replicas: ['replica-1'], nodes: [], lacks: {} };
   for (const fault of ['torn-snapshot', 'flipped-snapshot'])

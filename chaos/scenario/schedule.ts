@@ -67,13 +67,16 @@ export function scheduleLines(run: {
   const lines: string[] = [];
   const unscheduled = new Set(requiredFaults(run.scenario));
   // only the built-in load clients need a warm-up and a cool-down; a user's command does not
-  const startMs = run.clients === undefined ? 0 : warmUpMs;
-  const untilMs = run.durationMs - startMs - (startMs > 0 && run.scenario.isRandom ? coolDownMs : 0);
+  const untilMs = run.durationMs - (run.clients && run.scenario.isRandom ? coolDownMs : 0);
+  let startMs = 0;
+  /** when all faults so far have ended */
   let endMs = 0;
   for (const scheduled of drawSchedule(run.scenario, run.replicas, seededRandom(run.seed))) {
     const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = scheduled;
-    endMs = (entry.atMs ?? endMs + gapMs) + (overlaps ? 0 : durationMs);
-    if (endMs > untilMs + (entry.atMs === undefined ? 0 : startMs)) break;
+    const waitMs = number === 1 && run.clients ? warmUpMs : gapMs;
+    startMs = entry.atMs ?? (overlaps ? startMs : endMs) + waitMs;
+    endMs = Math.max(endMs, startMs + durationMs);
+    if (endMs > untilMs) break;
     unscheduled.delete(entry);
     if (run.scenario.isRandom && number > shownMax) return [...lines, '   …'];
     const { hits } = faultKindOf(fault);
