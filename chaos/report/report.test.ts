@@ -113,7 +113,7 @@ void t.test('textReport and htmlReport list the violations, or report that there
   t.match(htmlReport(sampleResult), /No violations/);
   const bad = { ...sampleResult, violations: [{ checker: 'Durable', text: 'write <1> is gone', operations: [1] }] };
   t.match(htmlReport(bad), />1 violation</);
-  t.match(textReport(bad), /1 VIOLATIONS:\n {2}- Durable: write <1> is gone/);
+  t.match(textReport(bad), /1 VIOLATION:\n {2}- Durable: write <1> is gone/);
   t.match(htmlReport(bad), /Durable<\/h3><pre>write &lt;1&gt; is gone/);
   t.end();
 });

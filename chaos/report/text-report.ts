@@ -50,7 +50,7 @@ export function textReport(result: RunResult): string {
       ? []
       : [`  ${checked.authAnswers} answers to a user whose permissions keep changing`]),
     '',
-    violations.length === 0 ? `  ${none}` : `  ${violations.length} VIOLATIONS:`,
+    violations.length === 0 ? `  ${none}` : `  ${counted(violations.length, 'violation').toUpperCase()}:`,
     ...violations.map(({ checker, text }) => `  - ${checker}: ${text.replaceAll('\n', '\n    ')}`),
   ];
   return lines.join('\n');
