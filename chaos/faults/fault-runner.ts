@@ -64,10 +64,8 @@ export class FaultRunner {
   async run(schedule: Iterable<ScheduledFault>, warmUpMs: number, untilMs: number): Promise<void> {
     const { signal } = this.#options;
     for (const scheduled of schedule) {
-      const { hits, alone = hits === 'all' } = faultKindOf(scheduled.fault);
       const { atMs } = scheduled.entry;
-      if (atMs === undefined && (alone || !scheduled.overlaps || this.#inFlight.size > 1))
-        await Promise.all(this.#inFlight);
+      if (atMs === undefined && (!scheduled.overlaps || this.#inFlight.size > 1)) await Promise.all(this.#inFlight);
       const gapMs = scheduled.number === 1 ? warmUpMs : scheduled.gapMs;
       const waitMs = atMs === undefined ? gapMs : Math.max(0, atMs - this.#run.nowMs());
       if (this.#run.nowMs() + waitMs + scheduled.durationMs > untilMs) break;
@@ -81,7 +79,7 @@ export class FaultRunner {
       }
       const attempt = this.#attempt(scheduled, victims).finally(() => this.#inFlight.delete(attempt));
       this.#inFlight.add(attempt);
-      if (alone) await attempt;
+      if (faultKindOf(scheduled.fault).alone) await attempt;
     }
     await Promise.all(this.#inFlight);
     await Promise.all(this.#recoveries);

@@ -32,10 +32,7 @@ export interface FaultKind {
   readonly verb?: string;
   /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;
-  /**
-   * true if no other fault starts while this one runs; the default for faults that hit all replicas. Such a fault also
-   * waits for the active faults to end, unless it has a fixed start time
-   */
+  /** true if no other fault starts during this one. It also waits for active faults to end, unless it has an `at` */
   readonly alone?: boolean;
 }
 
@@ -48,7 +45,7 @@ const faultKinds = {
   stop: { inject: stop, hits: 'one', durationMs: [300, 4000], verb: 'stop' },
   pause: { inject: pause, hits: 'one', durationMs: [300, 6000], verb: 'pause' },
   partition: { inject: partition, hits: 'one', durationMs: [1000, 8000], replicasMin: 3, verb: 'cut off' },
-  'restart-all': { inject: kill, hits: 'all', durationMs: [100, 1500], verb: 'kill' },
+  'restart-all': { inject: kill, hits: 'all', alone: true, durationMs: [100, 1500], verb: 'kill' },
 
   'node-power-cut': { inject: powerCut, hits: 'node', durationMs: [500, 5000], verb: 'cut the power of' },
   'node-cut': { inject: cutNode, hits: 'node', durationMs: [500, 5000], verb: 'cut off' },
@@ -77,13 +74,13 @@ const faultKinds = {
   damage: { ...ownOfThree, inject: lastingDamage, durationMs: [300, 2000], alone: true },
   replace: { ...ownOfThree, inject: replace, durationMs: [300, 3000] },
   'power-cut': { ...onLoopDisks, hits: 'one', durationMs: [300, 3000] },
-  'power-cut-all': { ...onLoopDisks, hits: 'all', durationMs: [300, 1500] },
+  'power-cut-all': { ...onLoopDisks, hits: 'all', alone: true, durationMs: [300, 1500] },
 
   compact: { ...own, inject: compact, durationMs: [100, 500], soft: true },
   defrag: { ...own, inject: defragment, durationMs: [100, 500], soft: true },
   'crash-in-compact': { ...own, inject: crashInCompaction, durationMs: [300, 3000] },
   'crash-in-defrag': { ...own, inject: crashInDefragmentation, durationMs: [300, 3000] },
-  overload: { ...own, inject: overload, hits: 'all', durationMs: [2000, 8000] },
+  overload: { ...own, inject: overload, hits: 'all', alone: true, durationMs: [2000, 8000] },
   'clock-jump': { ...own, inject: jumpClock, durationMs: [1000, 10_000], soft: true },
   'change-version': { ...own, inject: changeVersion, durationMs: [100, 2000], needs: ['own-cluster', 'other-version'] },
 } as const satisfies Readonly<Record<string, FaultKind>>;

@@ -71,6 +71,7 @@ void t.test('scheduleLines counts the length of faults that overlap', async (t) 
   const random = 'order: random\noverlapChance: 100%\nfaults:';
   t.throws(() => lines(`${random} [{fault: kill, duration: 30s}]`), /kill would never happen/);
   t.equal(lines(`${random} [{fault: kill, duration: 12s}]`).length, 3);
+  t.match(lines(`${random} [restart-all, kill]`)[1], 'after the end of fault 1', 'restart-all overlaps no fault');
   const nested = 'faults: [{fault: kill, duration: 17s}, {fault: pause, at: 3s, duration: 1s}, stop]';
   t.throws(() => lines(nested), /stop would never happen/, 'a fault without `at` waits for all earlier ones');
   t.equal(lines('faults: [{fault: kill, at: 15s, duration: 1s}, {fault: stop, duration: 1s}]').length, 2);

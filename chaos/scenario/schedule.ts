@@ -30,7 +30,9 @@ function* drawEntries(all: readonly FaultEntry[], random: Random): Generator<Fau
 /** Yields the faults of a scenario. Equal seeds give equal schedules. */
 export function* drawSchedule(scenario: Scenario, replicas: number, random: Random): Generator<ScheduledFault, void> {
   let number = 0;
+  let followsAlone = false;
   for (const entry of scenario.isRandom ? drawEntries(scenario.faults, random) : scenario.faults) {
+    const { alone = false } = faultKindOf(entry.fault);
     yield {
       number: ++number,
       fault: entry.fault,
@@ -41,8 +43,9 @@ export function* drawSchedule(scenario: Scenario, replicas: number, random: Rand
       // the first fault starts at once, so that it happens even if the user's command runs only briefly
       gapMs: between(random, number === 1 ? [0, 0] : scenario.gapMs),
       durationMs: between(random, entry.durationMs ?? faultKindOf(entry.fault).durationMs),
-      overlaps: random.next() < scenario.overlapChance && replicas > 1,
+      overlaps: random.next() < scenario.overlapChance && replicas > 1 && !alone && !followsAlone,
     };
+    followsAlone = alone;
   }
 }
 
