@@ -1,5 +1,5 @@
 import t from 'tap';
-import { validateCreate } from '../validate.ts';
+import { validateCreate, validateUpdate } from '../validate.ts';
 
 const gvk = { group: 'resource.k8s.io', version: 'v1', kind: 'DeviceClass' };
 const refused = ['must be a valid extended resource name'];
@@ -20,5 +20,7 @@ void t.test("a DeviceClass's extendedResourceName must be a name that pods can r
       details,
       title,
     );
+    const stored = { metadata: { name: 'gpus', resourceVersion: '1' }, spec: { extendedResourceName } };
+    t.strictSame(validateUpdate(gvk, stored, stored), [], `${title}: an update may keep it`);
   }
 });

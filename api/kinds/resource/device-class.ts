@@ -9,14 +9,14 @@ import { listOf, requestsMax, validateOpaque, validateSelectors } from './device
 
 const extendedName = /^[^/]+\/[^/]+$/;
 
-function validateClass({ metadata, spec }: DeviceClass): FieldError[] {
+function validateClass({ metadata, spec }: DeviceClass, old?: DeviceClass): FieldError[] {
   const errors = [
     ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
     ...validateSelectors(spec?.selectors, 'spec.selectors'),
     ...listOf(spec?.config, 'spec.config', requestsMax, ({ opaque }, at) => validateOpaque(opaque, `${at}.opaque`)),
   ];
   const name = spec?.extendedResourceName;
-  if (name === undefined) return errors;
+  if (name === undefined || name === old?.spec?.extendedResourceName) return errors;
   const at = 'spec.extendedResourceName';
   if (!extendedName.test(name)) {
     return [...errors, invalid(at, name, "a name must be a domain-prefixed path, such as 'example.com/my-prop'")];
@@ -30,7 +30,7 @@ export const deviceClass = kind<DeviceClass>({
   plural: 'deviceclasses',
   generationOf: ['spec'],
   returnsDeleted: true,
-  validate: validateClass,
+  validate: (object) => validateClass(object),
   validateUpdate: validateClass,
   columns: { cells: (object, nowMs) => [nameOf(object), age(object, nowMs)] },
 });
