@@ -67,7 +67,8 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
 
 /**
  * Throws if a running node cannot see this program's files. A node has a private /tmp and /run, in which it sees only
- * those of the host's folders that it needed when it started. In /opt, it may still see files that were replaced.
+ * those of the host's folders that it needed when it started. In /opt and /var/lib, it may still see files that were
+ * replaced.
  */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
@@ -76,8 +77,8 @@ export function checkNodesSeeProgram(layout: Layout): void {
     const hidden = existsSync(`${root}/proc`) && programFileUnseenIn(root);
     if (!hidden) continue;
     throw new UserError(
-      `Nothing was changed: ${name} cannot see the current ${hidden}. Install Kuorum and Node.js outside of /tmp, /run ` +
-        'and /opt, or run `kuorum down` and `kuorum up`, which restarts all containers',
+      `Nothing was changed: ${name} cannot see the current ${hidden}. Run \`kuorum down\` and \`kuorum up\`, which ` +
+        'restarts all containers, or install Kuorum and Node.js outside of /tmp, /run, /opt and /var/lib',
     );
   }
 }
