@@ -105,42 +105,30 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return this.#issuers[0] ?? defaultIssuer;
   }
 
-  async authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> {
-    const issuer = unverifiedClaims(token)?.['iss'];
-    if (typeof issuer !== 'string') return undefined;
-    const isLegacy = issuer === legacyIssuer;
-    if (!isLegacy && !this.#issuers.includes(issuer)) return undefined;
+  async authenticateToken(token: string, audiences: readonly string[] = []): Promise<User | undefined> {
+    return (await this.reviewToken(token, audiences))?.user;
+  }
+
+  async reviewToken(token: string, asked: readonly string[]): Promise<ReviewedToken | undefined> {
     const claims = await this.#verifiedClaims(token);
     if (claims === undefined) return undefined;
-    const wanted = audiences?.length ? audiences : this.#audiences;
-    return isLegacy ? this.#legacyUser(claims, token, wanted) : this.#boundUser(claims, wanted);
+    const wanted = asked.length > 0 ? asked : this.#audiences;
+    const isLegacy = claims['iss'] === legacyIssuer;
+    // a legacy token has no `aud`, so this server's audiences apply
+    const audiences = isLegacy ? this.#audiences : claims['aud'];
+    if (!isStringList(audiences) || !audiences.some((audience) => wanted.includes(audience))) return undefined;
+    const user = await (isLegacy ? this.#legacyUser(claims, token) : this.#boundUser(claims));
+    return user && { user, audiences };
   }
 
-  async reviewToken(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
-    const user = await this.authenticateToken(token, wanted);
-    return user && { user, audiences: this.#audiencesOf(token) };
-  }
-
-  #audiencesOf(token: string): readonly string[] {
-    const { iss, aud } = unverifiedClaims(token) ?? {};
-    return iss !== legacyIssuer && isStringList(aud) ? aud : this.#audiences;
-  }
-
-  /** Checks a legacy token, which is stored in a Secret. It has no `aud`, so this server's audiences apply. */
-  async #legacyUser(
-    claims: Record<string, unknown>,
-    token: string,
-    wanted: readonly string[],
-  ): Promise<User | undefined> {
-    if (!this.#audiences.some((audience) => wanted.includes(audience))) return undefined;
+  /** Checks a legacy token, which is stored in a Secret. */
+  async #legacyUser(claims: Record<string, unknown>, token: string): Promise<User | undefined> {
     const own = await legacyAccount(claims, token, this.#options.store, this.#options.nowMs());
     return own && accountUser(own, undefined);
   }
 
-  async #boundUser(claims: Record<string, unknown>, wanted: readonly string[]): Promise<User | undefined> {
-    const { aud } = claims;
+  async #boundUser(claims: Record<string, unknown>): Promise<User | undefined> {
     if (!this.#isInTime(claims)) return undefined;
-    if (!isStringList(aud) || !aud.some((audience) => wanted.includes(audience))) return undefined;
     const own = claims[claimName] as PrivateClaims | undefined;
     if (own?.serviceaccount === undefined) return undefined;
     const { store, nowMs, lookup = true } = this.#options;
@@ -148,10 +136,13 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return accountUser(own, claims['jti']);
   }
 
+  /** Returns the claims of a token that has one of our issuers and a valid signature. */
   async #verifiedClaims(token: string): Promise<Record<string, unknown> | undefined> {
     const digest = sha256(token);
     const known = this.#verified.get(digest);
     if (known !== undefined) return known;
+    const issuer = unverifiedClaims(token)?.['iss'];
+    if (issuer === undefined || (issuer !== legacyIssuer && !this.#issuers.includes(issuer))) return undefined;
     const claims = await verifiedClaims(token, this.#keys);
     if (claims === undefined) return undefined;
     const [oldest] = this.#verified.keys();
