@@ -1,6 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { formatMicroTime, formatTime, parseTime, isDate, timeMsOf } from './time.ts';
+import { formatMicroTime, formatTime, parseMicroTime, parseTime, isDate, timeMsOf } from './time.ts';
 
 void t.test('timeMsOf agrees with Date on every day that exists, and refuses the others', async (t) => {
   const random = seededRandom(1);
@@ -17,6 +17,21 @@ void t.test('timeMsOf agrees with Date on every day that exists, and refuses the
   }
   t.strictSame(wrong, []);
   t.ok(refused > 500 && refused < 2500, 'both kinds of days were tried');
+});
+
+void t.test('a time in the normal form parses to the same instant as with an offset of zero', async (t) => {
+  const random = seededRandom(2);
+  const wrong = [];
+  for (let round = 0; round < 2000; round++) {
+    const instant = { seconds: (random.below(400) - 100) * 1e8 + random.below(1e8), nanos: random.below(1e6) * 1000 };
+    for (const [text, parse] of [
+      [formatTime(instant), parseTime],
+      [formatMicroTime(instant), parseMicroTime],
+    ] as const) {
+      if (JSON.stringify(parse(text)) !== JSON.stringify(parse(text.replace('Z', '+00:00')))) wrong.push(text);
+    }
+  }
+  t.strictSame(wrong, []);
 });
 
 void t.test('timeMsOf refuses formats that only Date.parse knows, and offsets out of range', async (t) => {

@@ -92,6 +92,12 @@ export function isNormalTime(text: string, isMicro = false): boolean {
 
 /** Parses RFC 3339. Throws TimeError with Go's message. */
 export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): Instant {
+  const micro = layout.includes('.');
+  if (isNormalTime(text, micro)) {
+    const days = daysOf(numberAt(text, 0, 4), numberAt(text, 5, 7), numberAt(text, 8, 10));
+    const ofDay = numberAt(text, 11, 13) * 3600 + numberAt(text, 14, 16) * 60 + numberAt(text, 17, 19);
+    return { seconds: days * secondsPerDay + ofDay, nanos: micro ? numberAt(text, 20, 26) * 1000 : 0 };
+  }
   const quote = (t: string): string => JSON.stringify(t);
   const fail = (why: string): TimeError => new TimeError(`parsing time ${quote(text)}${why}`);
   const numbers: number[] = [];
@@ -104,7 +110,6 @@ export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): I
     if (piece.length > 1) numbers.push(Number(found));
     rest = rest.slice(found.length);
   }
-  const micro = layout.includes('.');
   const fraction = /^[.,](\d+)/.exec(rest);
   if (micro && (fraction === null || (fraction[1] as string).length !== 6)) throw cannotParse('.000000');
   if (fraction !== null) rest = rest.slice(fraction[0].length);
