@@ -138,20 +138,22 @@ function tableLayout(
 
 async function sendProtobuf(
   ctx: RequestContext,
+  entry: ResourceEntry,
   { list, shownOf }: Layout,
   items: readonly CachedObject[],
   form: Form,
 ): Promise<void> {
   const gvk = gvkOfObject(list);
+  const cacheKey = `item of ${list.apiVersion} ${list.kind}`;
   const slices = new Slices();
   // join the items of each time slice into one buffer, because each buffer costs a socket write
   const parts: Buffer[] = [];
   const encoded = [encodeMessage(list, gvk)];
   for (const item of items) {
     if (ctx.signal.aborted) return ctx.reply.cut();
-    const shown = shownOf(item);
     const isLarge = form.as === 'object' && item.storedBytes >= largeBytes;
-    encoded.push(isLarge ? await encodeLarge(JSON.stringify(shown), form, gvk) : encodeListItem(shown, gvk));
+    if (isLarge) encoded.push(await encodeLarge(JSON.stringify(shownOf(item)), form, gvk));
+    else encoded.push(inRequestedVersion(entry, item).encoded(cacheKey, () => encodeListItem(shownOf(item), gvk)));
     if (!slices.isOver) continue;
     parts.push(Buffer.concat(encoded.splice(0)));
     await slices.next();
@@ -171,7 +173,7 @@ export async function sendList(
   const { items } = result;
   const layout =
     form.as === 'table' ? tableLayout(ctx, printer, entry, result, nowMs) : listLayout(entry, result, form);
-  if (form.mediaType === protobufMediaType) return sendProtobuf(ctx, layout, items, form);
+  if (form.mediaType === protobufMediaType) return sendProtobuf(ctx, entry, layout, items, form);
   const { list, shownOf } = layout;
   const bytes = items.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
   if (bytes <= yamlCharactersMax && (form.pretty || form.mediaType === 'application/yaml')) {
