@@ -4,6 +4,8 @@ import { seededRandom } from '../../../base/random.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const pathIn = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
+const contents = (list: unknown) =>
+  (list as { items: Record<string, unknown>[] }).items.map(({ metadata, spec }) => ({ metadata, spec }));
 
 void t.test('a protobuf list equals the JSON list, whatever was listed or changed before', async (t) => {
   const server = await startTestServer();
@@ -23,8 +25,7 @@ void t.test('a protobuf list equals the JSON list, whatever was listed or change
     const list = (mediaType: string) => admin.fetch('GET', path, { headers: { accept: mediaType + as } });
     const json = await (await list('application/json')).json();
     const protobuf = decodeObject(new Uint8Array(await (await list(protobufMediaType)).arrayBuffer()));
-    const contents = ({ items }) => items.map(({ metadata, spec }) => ({ metadata, spec }));
     t.strictSame(contents(protobuf), contents(json), `round ${round}: ${path}${as}`);
-    t.not(json.items.length, 0);
+    t.not(contents(json).length, 0);
   }
 });
