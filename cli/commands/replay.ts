@@ -69,7 +69,7 @@ async function replayIn(
   const folder = join(temporary, 'recording');
   const dataDir = join(temporary, 'cluster');
   for (const each of [folder, dataDir]) mkdirSync(each);
-  await unpackRecording(file, folder);
+  const about = await unpackRecording(file, folder);
   const { history, at, port } = options;
   if (history !== undefined) {
     if (at !== undefined || port !== undefined || command.length > 0)
@@ -79,7 +79,6 @@ async function replayIn(
     );
     return;
   }
-  const about = JSON.parse(readFileSync(join(folder, 'about.json'), 'utf8')) as RecordingMetadata;
   const interrupted = untilAborted(abortOnEndSignals());
   const revision = await revisionOf(folder, at);
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });

@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { unpackRecording, writeRecording } from './recording-file.ts';
@@ -21,3 +23,17 @@ for (const size of [2, 2 ** 20]) {
     }
   });
 }
+
+void t.test('a recording that tar has repacked opens, unless its about.json is wrong', async (t) => {
+  const about = { format: 1, cluster: 'shop', network: {} };
+  const unpack = (text: string) => {
+    const folder = t.testdir({ files: { 'about.json': text, 'store.db': 'data', logs: { 'node-1.log': 'line' } } });
+    execFileSync('tar', ['czf', '../run.tar.gz', '.'], { cwd: join(folder, 'files') });
+    return unpackRecording(join(folder, 'run.tar.gz'), join(folder, 'out'));
+  };
+  t.same(await unpack(JSON.stringify(about)), about);
+  t.equal(readFileSync(join(t.testdirName, 'out/logs/node-1.log'), 'utf8'), 'line');
+  for (const text of ['', '{', 'null', '{}', JSON.stringify({ ...about, format: 2 })]) {
+    await t.rejects(unpack(text), /is damaged: about.json is not/, text);
+  }
+});

@@ -1,4 +1,12 @@
-import { createReadStream, createWriteStream, mkdirSync, openSync, closeSync, writeFileSync } from 'node:fs';
+import {
+  createReadStream,
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  openSync,
+  closeSync,
+  writeFileSync,
+} from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline as connect } from 'node:stream';
@@ -6,6 +14,8 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { makeFolder } from '../../base/files/make-folder.ts';
 import { writeByPart } from '../../base/files/part-file.ts';
+import { maybeReadJson } from '../../base/files/read-json.ts';
+import { isObject } from '../../base/json-object.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../../cluster/files.ts';
 import { encodeHeader, endOfArchive, paddingOf } from '../../node/images/tar-format.ts';
@@ -95,14 +105,16 @@ class Unpacker {
   #target: number | undefined;
   #left = 0;
   #bytes = 0;
-  readonly found = new Set<string>();
 
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  entry({ path, size, type }: { readonly path: string; readonly size: number; readonly type: string }): void {
+  entry({ path: written, size, type }: { readonly path: string; readonly size: number; readonly type: string }): void {
     this.close();
+    // `tar czf FILE .` adds folders and "./", if someone repacks a recording without a confidential log
+    if (type === '5') return;
+    const path = written.replace(/^\.\//, '');
     if (type !== '0' || !isRecorded(path)) throw new Error(`unexpected entry ${JSON.stringify(path)}`);
     this.#bytes += size;
     if (this.#bytes > unpackedBytesMax) throw new Error(`it has more than ${unpackedBytesMax} bytes`);
@@ -110,7 +122,6 @@ class Unpacker {
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
     this.#target = openSync(target, 'wx', 0o600);
     this.#left = size;
-    this.found.add(path);
   }
 
   /** Writes a chunk of the current file. Drops the tar padding at the end, which is not part of the file. */
@@ -126,8 +137,16 @@ class Unpacker {
   }
 }
 
+function readMetadata(folder: string): RecordingMetadata {
+  const about = maybeReadJson(join(folder, 'about.json')) as Partial<RecordingMetadata> | null | undefined;
+  if (about?.format !== 1 || typeof about.cluster !== 'string' || !isObject(about.network)) {
+    throw new Error('about.json is not valid JSON with `format: 1`, `cluster` and `network`');
+  }
+  return about as RecordingMetadata;
+}
+
 /** Unpacks a recording into an empty folder. Throws a UserError if the file is not a recording. */
-export async function unpackRecording(file: string, folder: string): Promise<void> {
+export async function unpackRecording(file: string, folder: string): Promise<RecordingMetadata> {
   const unpacker = new Unpacker(folder);
   const parser = new TarParser(unpacker);
   try {
@@ -135,7 +154,8 @@ export async function unpackRecording(file: string, folder: string): Promise<voi
     const chunks: AsyncIterable<Buffer> = connect(createReadStream(file), createGunzip(), () => {});
     for await (const chunk of chunks) parser.push(chunk);
     parser.end();
-    if (!unpacker.found.has('about.json') || !unpacker.found.has('store.db')) throw new Error('parts are missing');
+    if (!existsSync(join(folder, 'store.db'))) throw new Error('store.db is missing');
+    return readMetadata(folder);
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') throw new UserError(`${file}: no such file`);
