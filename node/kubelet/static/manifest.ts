@@ -5,7 +5,7 @@ import { parseYamlDocuments } from '../../../api/codec/yaml.ts';
 import { Defaults } from '../../../api/kinds/defaults.ts';
 import { pod as podKind } from '../../../api/kinds/core/pod.ts';
 import { aggregateText } from '../../../api/meta/field-error.ts';
-import { podReferences } from '../../../api/pods/pod-references.ts';
+import { referencedKind } from '../../../api/pods/pod-references.ts';
 import { schemaOf } from '../../../api/schema/schema.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { validatePod } from '../../../api/kinds/core/pod-validation.ts';
@@ -42,16 +42,6 @@ function podIn(text: string): Pod {
   return object;
 }
 
-/** Refuses references to API objects, because a static pod must run before there is an API server. */
-function refuseReferences(pod: Pod): void {
-  const { secrets, configMaps, claims } = podReferences(pod);
-  const kinds = { secrets, configmaps: configMaps, persistentvolumeclaims: claims };
-  for (const [kind, names] of Object.entries(kinds)) {
-    if (names.size > 0) throw new ManifestError(`static pods may not reference ${kind} (${[...names].join(', ')})`);
-  }
-  if (pod.spec?.serviceAccountName) throw new ManifestError('static pods may not reference serviceaccounts');
-}
-
 export const isStatic = ({ metadata }: Pod): boolean => metadata?.annotations?.[sourceAnnotation] === 'file';
 
 /** True for a mirror pod: the API object that represents a static pod. */
@@ -63,7 +53,9 @@ export function staticPod(text: string, path: string, nodeName: string): Pod {
     const pod = podIn(text);
     const { name = '', namespace = 'default', annotations } = pod.metadata ?? {};
     if (name === '') throw new ManifestError('metadata.name: Required value');
-    refuseReferences(pod);
+    // a static pod must run before there is an API server, which would also refuse its mirror
+    const referenced = referencedKind(pod);
+    if (referenced !== '') throw new ManifestError(`static pods may not reference ${referenced}`);
     const uid = createHash('sha256')
       .update(JSON.stringify([nodeName, path, pod]))
       .digest('hex')

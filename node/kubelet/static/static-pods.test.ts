@@ -36,7 +36,9 @@ void t.test('staticPod applies defaults, and reports fields that a manifest must
     'an empty file': ['', /^the file must hold a Pod/],
     'a misspelled field': [manifest('a').replace('image:', 'imgae:'), /^unknown field "spec.containers\[0\].imgae"/],
     'no container': ['apiVersion: v1\nkind: Pod\nmetadata: { name: a }\n', /spec.containers: Required value/],
-    'a secret': [volume('secret: { secretName: s }'), /^static pods may not reference secrets \(s\)/],
+    'a secret': [volume('secret: { secretName: s }'), /^static pods may not reference secrets$/],
+    'a token': [volume('projected: { sources: [{ serviceAccountToken: { path: t } }] }'), /reference serviceaccounts/],
+    'a CSI driver': [volume('csi: { driver: d }'), /reference csidrivers/],
     'broken YAML': ['a: [', /^yaml: /],
   };
   for (const [name, [text, message]] of Object.entries(cases)) {

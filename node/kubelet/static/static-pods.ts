@@ -107,7 +107,7 @@ export class StaticPods {
     const { problems } = found;
     const kept = [...this.#wanted].filter(([key]) => problems.has(path) || problems.has(this.#files.get(key) ?? ''));
     this.#wanted = new Map([...kept, ...found.pods]);
-    this.#files = new Map([...this.#files, ...found.files]);
+    this.#files = new Map([...this.#files, ...found.files].filter(([key]) => this.#wanted.has(key)));
     this.#found = found;
   }
 
