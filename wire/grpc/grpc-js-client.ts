@@ -30,7 +30,7 @@ const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.
 const errorOf = ({ code, details }: StatusObject): GrpcError =>
   details === 'Call cancelled'
     ? new GrpcError(grpcCode.unavailable, 'connection lost')
-    : new GrpcError(code as number as GrpcCode, details);
+    : new GrpcError(code as number as GrpcCode, details.replace(/\. Resolution note: *$/, ''));
 
 async function connect(url: string, tls: ClientTls | undefined) {
   const loaded = await import('@grpc/grpc-js');
