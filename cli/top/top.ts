@@ -46,9 +46,10 @@ const highest = (values: readonly (number | null)[]): number => Math.max(...valu
 
 function table(rows: readonly UsageRow[], kind: string, flags: TopFlags): string {
   const range = flags.day ? 'LAST DAY' : 'LAST HOUR';
-  const head = [...(flags.allNamespaces ? ['NAMESPACE'] : []), kind, 'CPU', 'MAX', 'MEMORY', 'MAX', `CPU, ${range}`];
+  const showsNamespace = flags.allNamespaces === true && kind === 'POD';
+  const head = [...(showsNamespace ? ['NAMESPACE'] : []), kind, 'CPU', 'MAX', 'MEMORY', 'MAX', `CPU, ${range}`];
   const lines = rows.map(({ namespace, name, cpuCores, memoryBytes }) => [
-    ...(flags.allNamespaces ? [namespace] : []),
+    ...(showsNamespace ? [namespace] : []),
     name,
     cpuText(lastOf(cpuCores)),
     cpuText(highest(cpuCores)),
@@ -76,9 +77,10 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
       if (!isForbidden(error)) throw error;
     });
     const history = answer ?? { periodSeconds: usageRanges[range].periodMs / 1000, series: [] };
-    // even a node that keeps a history may have pods without one, such as simulated pods beside real containers
+    // also fetch the current usage, because some pods have no history, such as simulated pods beside real containers
     const present = await currentUsage(client, of, namespace).catch((error: unknown) => {
-      if (answer?.silent.length !== 0 && usageRows(history, [], of).length === 0) throw error;
+      const isHistoryComplete = answer?.silent.length === 0;
+      if (!isHistoryComplete && usageRows(history, [], of).length === 0) throw error;
       return [];
     });
     const rows = usageRows(history, present, of);
