@@ -70,7 +70,7 @@ function connect(secret: string): void {
       return;
     }
     connection.value = 'lost';
-    setTimeout(() => connect(`${keyPrefix}${key}`), retryMs);
+    setTimeout(() => connect(key === '' ? secret : `${keyPrefix}${key}`), retryMs);
   });
 }
 
