@@ -43,7 +43,7 @@ export async function runAll(jobs: number, next: () => Job | undefined, onResult
   try {
     await Promise.all(workers.map((worker) => feed(worker, next, onResult)));
   } finally {
-    for (const worker of workers) worker.disconnect();
+    for (const worker of workers) if (worker.connected) worker.disconnect();
   }
 }
 
