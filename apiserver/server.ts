@@ -186,7 +186,7 @@ function createPresence(parts: PresenceParts, host: string, port: number): Prese
   };
 }
 
-/** Starts the server without waiting for the store. Until the store answers, /readyz fails and requests get 503. */
+/** Starts the server even if the store is down. Until the store answers, /readyz fails and requests get 503. */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const log = options.log ?? createLog('apiserver');
   const host = options.bindAddress ?? '127.0.0.1';

@@ -1,4 +1,4 @@
-/** Generates a kind's rules ("record") and test in api/kinds: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
+/** Generates the file with a kind's rules, and its test. Usage: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -162,7 +162,9 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
     throw new Error(`the type table has no ${kind} in ${apiVersion}; update it first: npx tsx tools/generate-api.ts`);
   }
   if (!info.verbs.includes('get')) {
-    throw new Error(`${kind} objects are not stored, so this kind needs its own request handler, not only a record`);
+    throw new Error(
+      `${kind} objects are not stored, so this kind needs its own request handler, not only a file of rules`,
+    );
   }
   const path = recordPathOf(info);
   const files = new Map([

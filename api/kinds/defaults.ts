@@ -40,7 +40,7 @@ function planOf(schema: StructSchema, run: Defaulter<never> | undefined): Struct
       if (value !== undefined && (fact.pointer || Boolean(value))) declared.push({ name, value });
     }
     const { kind } = innermost(node);
-    // the capacities of devices are not resource lists, so they keep their precision
+    // maps of quantities are rounded to milli-units, except the capacities of devices in resource.k8s.io
     if (kind === 'struct' || (kind === 'quantity' && !schema.name.startsWith('io.k8s.api.resource.'))) {
       nested.push({ name, node });
     }

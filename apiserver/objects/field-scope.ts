@@ -16,7 +16,7 @@ const normal = (object: KubeObject, gvk: GroupVersionKind): KubeObject => normal
 
 function siblingIn(entry: ResourceEntry, apiVersion: string): ResourceEntry | undefined {
   if (apiVersion === apiVersionOf(entry.info)) return entry;
-  // search only this API group, so that a write drops the field managers of other groups, as in kube-apiserver
+  // a version of another group counts as unknown, so a write drops its managedFields entries, as in kube-apiserver
   const { group } = entry.info;
   return siblingsOf(entry).find(({ info }) => info.group === group && apiVersionOf(info) === apiVersion);
 }

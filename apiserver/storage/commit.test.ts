@@ -120,7 +120,7 @@ void t.test('a write has an unknown outcome if its response is lost and etcd the
   t.equal(await store.create(key, object).catch((error: EtcdError) => error.kind), 'unknown-outcome');
 });
 
-void t.test('an update that is refused or changes nothing is decided once for each version', async (t) => {
+void t.test('an update that throws or changes nothing runs again only if the object has changed', async (t) => {
   const etcd = new MemoryEtcd();
   const store = await storeLosing(t, etcd, async () => {}, 0);
   const created = await store.create(key, object);

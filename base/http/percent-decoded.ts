@@ -1,4 +1,4 @@
-/** Decodes percent-encoding. Like Kubernetes and gRPC, returns text with an invalid escape unchanged. */
+/** Decodes percent-encoding. If any escape is malformed or not UTF-8, returns the whole text unchanged. */
 export function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text);

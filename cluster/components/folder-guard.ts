@@ -7,7 +7,7 @@ import type { Layout, NodePlace } from '../state/layout/layout.ts';
 
 const folderCheckMs = 2000;
 
-/** The process keeps the working directory of `kuorum up`. If that is deleted, Node.js cannot start a thread. */
+/** Changes to / if the working directory was deleted, because Node.js could not start a thread otherwise. */
 function leaveDeletedFolder(): void {
   try {
     realpathSync.native('.');
@@ -18,7 +18,7 @@ function leaveDeletedFolder(): void {
 
 /**
  * Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. A node with
- * its own namespaces also ends if the node's folder was deleted, because mounting a new folder needs new namespaces.
+ * its own namespaces also ends if the node's folder was deleted, because they still have the old folder mounted.
  */
 export function folderGuard(layout: Pick<Layout, 'stateFile'>, realNode?: NodePlace, clock: Clock = systemClock): Part {
   let cancel = (): void => {};

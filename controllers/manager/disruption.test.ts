@@ -27,7 +27,7 @@ void t.test(
   },
 );
 
-void t.test('disruptPod tells a replaced pod from a refusal by the details of the Status', async (test) => {
+void t.test('disruptPod ignores an error about the uid of a replaced pod, and throws other refusals', async (test) => {
   const { client, server, create } = await startCluster(test, { controllers: [] });
   const pod = create(pods, { metadata: { name: 'fluid' } });
   const disruptWith = (status: FakeStatus): Promise<void> => {

@@ -3,7 +3,7 @@ import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { Preemptor, type PreemptorOptions } from './preemptor.ts';
 
-void t.test('Preemptor deletes victims under a hold, so that a restore ends the preemption', async (t) => {
+void t.test('Preemptor pins the resource version that it has seen while it deletes victims', async (t) => {
   const calls: string[] = [];
   const client = {
     pinSeenVersion: () => (calls.push('hold'), () => calls.push('release')),

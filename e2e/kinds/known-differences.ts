@@ -26,7 +26,7 @@ const known: readonly (readonly [group: string, title: RegExp, why: string])[] =
 export const knownDifference = (group: string, title: string): string | undefined =>
   known.find(([of, pattern]) => of === group && pattern.test(title))?.[2];
 
-/** True for an output line of `differences` that is tolerated in every test case. */
+/** True if every test case may ignore this line from `differences()` in normalize.ts. */
 export const isKnownLine = (line: string): boolean =>
   // our OpenAPI models have no descriptions for fields whose type is another model
   /columnDefinitions\[\d+\]\.description: "",/.test(line);

@@ -18,7 +18,7 @@ export async function bundleSim(output = simBundle): Promise<string> {
     platform: 'node',
     target: 'node20',
     format: 'cjs',
-    // do not bundle these modules, because they look for their native code in their own folder
+    // not bundled, because it looks for its native code in its own folder
     external: ['classic-level'],
     sourcemap: 'inline',
     sourcesContent: false,

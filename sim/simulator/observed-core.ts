@@ -11,7 +11,7 @@ type Method = (this: RawNode, a?: unknown, b?: unknown) => unknown;
 /**
  * A Raft core whose invariants are checked after every call, before any message is sent. One class wraps all cores, so
  * that V8 can reuse the optimized code. The most frequently called methods are wrapped by hand. `addTheRest` wraps all
- * other methods of RawNode, including future ones.
+ * other methods of RawNode, and passes on at most two arguments.
  */
 class ObservedCore {
   readonly core: RawNode;

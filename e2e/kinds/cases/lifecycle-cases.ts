@@ -20,7 +20,7 @@ export const serviceChangeGroup: KindGroup = {
     services.create('balancer', {
       spec: { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 30_041, ports, selector },
     }),
-    services.patch('a port asks for the health check port', 'balancer', { spec: { ports: [{ port: 80, nodePort: 30_041 }] } }),
+    services.patch('nodePort equal to healthCheckNodePort', 'balancer', { spec: { ports: [{ port: 80, nodePort: 30_041 }] } }),
     services.patch('a balancer releases its node ports', 'balancer', { spec: { allocateLoadBalancerNodePorts: false, ports } }),
     services.create('deprecated fields', {
       metadata: { annotations: { 'service.kubernetes.io/topology-aware-hints': 'auto' } },
@@ -67,6 +67,6 @@ export const deletionGroup: KindGroup = {
     namespaces.create('twice deleted', {}),
     namespaces.delete('namespace in the foreground', 'twice-deleted', foreground),
     namespaces.delete('namespace again in the background', 'twice-deleted', { propagationPolicy: 'Background' }),
-    { title: 'selector of another kind', method: 'GET', path: '/apis/apps/v1/statefulsets?fieldSelector=status.successful=1' },
+    { title: 'field selector of Jobs on StatefulSets', method: 'GET', path: '/apis/apps/v1/statefulsets?fieldSelector=status.successful=1' },
   ],
 }; // prettier-ignore

@@ -1,6 +1,6 @@
 import { group, type ParityCase } from '../parity-case.ts';
 
-// near the limits of int64; a JavaScript number can represent both values exactly
+// a very large int64 and the smallest one; both are exact as JavaScript numbers
 const largest = 2 ** 62;
 const lowest = -(2 ** 63);
 
@@ -73,7 +73,7 @@ const operations = group(
 
 const empty = group('limits, empty requests', [
   [
-    'requests without a field',
+    'requests with no fields set',
     async (s) => {
       for (const method of ['KV/Range', 'KV/Put', 'KV/DeleteRange', 'KV/Txn']) await s.call(method, {});
       for (const method of ['Lease/LeaseRevoke', 'Lease/LeaseTimeToLive']) await s.call(method, {});

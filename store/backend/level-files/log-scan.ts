@@ -17,7 +17,7 @@ export interface LogScan {
   readonly payloads: readonly Buffer[];
   /** the first damaged record */
   readonly fault: { readonly offset: number; readonly what: string } | undefined;
-  /** true if no valid data follows the damage, as after a crash during a write; LevelDB ignores such a torn tail */
+  /** true if the scan finds no valid record after the damage, as after a crash. LevelDB ignores such a torn tail */
   readonly atEnd: boolean;
 }
 

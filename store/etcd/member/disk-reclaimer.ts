@@ -38,7 +38,7 @@ export function startDiskReclaimer({ clock, stateMachine, log, diskBytes }: Memb
     const { sizeBytes, compactPending } = stateMachine.state.mvcc;
     if (busy || compactPending || stateMachine.stopped) return;
     const unusedBytes = diskBytes() - sizeBytes;
-    // `diskBytes` reports freed space late, so keep lowering `leftBytes` after a rewrite
+    // right after a rewrite, `diskBytes` is still too high, and so is `leftBytes`. Correct it as the size drops
     leftBytes = Math.min(leftBytes, unusedBytes);
     if (clock.monotonicMs() - lastMs < againAfterMs) return;
     if (unusedBytes > leftBytes + spareBytes && isWasteful(diskBytes(), sizeBytes)) void tidy();

@@ -136,7 +136,7 @@ export class StoreStateMachine implements StateMachine {
     for (const { key } of early) stateMachine.#writer.stage({ key, value: undefined });
     if (state.members.size === 0) {
       for (const [id, member] of options.initialMembers) {
-        // `bumpRevision` may have applied removals to a store that had not saved its initial members yet
+        // skip removed members. An offline recovery may have removed one before the initial members were saved
         if (state.removed.has(id)) continue;
         state.members.set(id, member);
         stateMachine.#stageMember(id);
@@ -355,8 +355,8 @@ export class StoreStateMachine implements StateMachine {
 
   /**
    * Returns the writes that end a batch: changed sessions, the current and compaction revisions, and the applied index.
-   * They change with every entry, but we write them only once per batch, because a session's record can be large: after
-   * a gap in the sequence numbers, it lists every later proposal that was applied.
+   * Writing them for every entry would be costly. A session's record can be large, because it lists each proposal that
+   * was applied after a gap in the sequence numbers.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;
