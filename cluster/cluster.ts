@@ -10,7 +10,8 @@ export { dataDirFor, withClusterFolder } from './members/changes/cluster-folder.
 export { changeCluster, withClusterLock } from './members/changes/cluster-lock.ts';
 export { restoredDirOf } from './members/changes/restored-stores.ts';
 export { fenceRefusal } from './members/recovery-fence.ts';
-export { doWork, finishWork, unfinishedWork } from './members/changes/unfinished-work.ts';
+export { doWork, finishWork, unfinishedText, unfinishedWork } from './members/changes/unfinished-work.ts';
+export { editedFiles } from './plan/edited-files.ts';
 export { withChoices } from './state/config/with-choices.ts';
 export { Cluster } from './local-cluster.ts';
 export type { LinkMode } from './processes/faults/link-proxy.ts';

@@ -18,6 +18,7 @@ import { checkRunFiles, everyComponent, linesOfLastRun, stateOf, type ComponentS
 import { startComponent } from './processes/real-nodes.ts';
 import { endLostNamespaces, stopComponents } from './processes/stop-components.ts';
 import { checkConfig } from './plan/check-config.ts';
+import { checkKeys, checkKeysOfRunning } from './plan/check-keys.ts';
 import { observe } from './plan/observe.ts';
 import { layoutDuring, plan, type Plan } from './plan/plan.ts';
 import { planUpgrade } from './plan/plan-upgrade.ts';
@@ -66,6 +67,8 @@ export class Cluster {
     if (warning !== undefined) say(warning);
     checkRunFiles(layout).forEach(throwIfFault);
     const planned = plan(wanted, observe(layout, existing));
+    if (existing && layout.replicas.some(({ name }) => planned.stopped.includes(name)))
+      await checkKeysOfRunning(layout, existing);
     if (planned.stopped.includes('front')) for (const note of checkLimitsToStart()) say(note);
     for (const note of planned.notes) say(note);
     return planned;
@@ -78,7 +81,7 @@ export class Cluster {
   async planUpgrade(allowsOutage = false): Promise<Plan> {
     const { layout } = this;
     checkNodesSeeProgram(layout);
-    if (layout.config.machines) await (await import('./plan/check-keys.ts')).checkKeys(layout);
+    if (layout.config.machines) await checkKeys(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
     const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
     return planUpgrade(layout, observe(layout, layout), {
@@ -118,6 +121,7 @@ export class Cluster {
 
   /** Starts a component. Resolves with the milliseconds until it was ready. */
   async startComponent(name: string): Promise<number> {
+    if (name.startsWith('replica-')) await checkKeysOfRunning(this.layout, this.layout);
     return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
   }
 

@@ -11,6 +11,7 @@ import {
   checkRunFiles,
   checkRuntime,
   dataDirFor,
+  editedFiles,
   folderToStart,
   onWantedPorts,
   runningComponents,
@@ -60,6 +61,8 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
   if (!hasData) return findings;
   const certificates = checkCertificates(layout);
   findings.push(checkClock(layout), certificates, ...checkData(layout), ...checkRunFiles(layout));
+  for (const file of editedFiles(layout.config, layout))
+    findings.push(warning('processes', `${file} has changed since the start`, 'kuorum down && kuorum up'));
   // without certificates we cannot ask running components, and would report healthy ones as faulty
   if (certificates.state === 'fault' && runningComponents(layout).length > 0) return findings;
   return [...findings, ...(await checkProcesses(layout)), ...(await checkOtherMachines(layout))];

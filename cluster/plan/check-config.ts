@@ -19,6 +19,7 @@ import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
+import { checkKeys } from './check-keys.ts';
 import { editedFiles } from './edited-files.ts';
 import { readSchedulerFile } from '../../controllers/scheduler/configuration/scheduler-file.ts';
 
@@ -85,7 +86,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (existing) checkSameCluster(existing, config);
   refuseRemoved(config);
   if (config.machines !== undefined) checkCanLink(layout);
-  if (config.machines !== undefined && existing) await (await import('./check-keys.ts')).checkKeys(layout, existing);
+  if (config.machines !== undefined && existing) await checkKeys(layout, existing);
   throwIfFault(await checkLoopback());
   const { count, runtime } = config.nodes;
   checkKubelets(layout, say);

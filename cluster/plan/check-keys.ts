@@ -1,19 +1,38 @@
-/** Keeps a machine from encrypting Secrets with a key that another machine lacks. */
+/** Keeps a replica from encrypting Secrets with a key that another replica lacks. */
 import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { stateOf } from '../processes/processes.ts';
 import { ChangeLease } from '../members/change-lease.ts';
-import { keyAdvice, keyChangeObstacle } from '../members/status/disagreements.ts';
+import { keyAdvice, keyChangeObstacle, unreadable } from '../members/status/disagreements.ts';
 import { askMachines } from '../members/status/machine-report.ts';
 import {
   type KeyHashes,
   configuredKeys,
+  fixedKeysOf,
   keysInText,
   noteKeysInUse,
   notedKeys,
 } from '../members/status/shared-settings.ts';
+
+/**
+ * Throws if a replica that starts now could not share the store with the running replicas of this machine. Commands
+ * call this before they change anything. A crashed replica restarts without it, because the store needs its vote.
+ */
+export async function checkKeysOfRunning({ config }: Layout, existing: Layout): Promise<void> {
+  const wanted = await configuredKeys(config);
+  for (const { name } of existing.replicas.filter((each) => stateOf(existing, each.name).pid !== undefined)) {
+    const used = fixedKeysOf(existing, name);
+    const resource = wanted && used && (unreadable(wanted, used) ?? unreadable(used, wanted));
+    if (resource === undefined) continue;
+    throw new UserError(
+      `Nothing was changed: the encryption keys have changed since ${name} started, so it and a replica that starts now ` +
+        `could not read each other's ${resource}. Undo that change, or first apply it with \`kuorum down\` and \`kuorum up\``,
+    );
+  }
+}
 
 /**
  * Throws if the encryption keys of `layout` are incompatible with those of the other machines. The machines are asked

@@ -13,6 +13,7 @@ import { adminClient } from '../state/pki/admin-client.ts';
 import { stateOf, noteAborted } from '../processes/processes.ts';
 import { untilStartsSettle } from '../processes/real-nodes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
+import { checkKeysOfRunning } from './check-keys.ts';
 import { observeMembers } from './observe-members.ts';
 import { observe } from './observe.ts';
 import { type MemberRequest, planMembers } from './plan-members.ts';
@@ -89,6 +90,7 @@ export async function planMemberRequest(
   request: MemberRequest,
   { changeTable }: RunOptions = {},
 ): Promise<Step[]> {
+  if (request.do === 'add' || request.do === 'replace') await checkKeysOfRunning(layout, layout);
   return planMembers(request, await observeMembers(layout, changeTable));
 }
 

@@ -14,7 +14,7 @@ const keysFor = (keys: KeyHashes, resource: string): readonly string[] =>
 const resourcesOf = (a: KeyHashes, b: KeyHashes): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])];
 
 /** Returns a resource that `writer` stores with an encryption key (or lack of one) that `reader` does not accept. */
-const unreadable = (writer: KeyHashes, reader: KeyHashes): string | undefined =>
+export const unreadable = (writer: KeyHashes, reader: KeyHashes): string | undefined =>
   resourcesOf(writer, reader)
     .find((resource) => !keysFor(reader, resource).includes(keysFor(writer, resource)[0] ?? ''))
     ?.replace(/\.$/, '');

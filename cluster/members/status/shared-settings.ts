@@ -10,6 +10,7 @@ import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { readLinkFile } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { goBoolean } from '../../../base/text/go-flag-values.ts';
+import { oldSettingsOf } from '../../processes/processes.ts';
 import { hashOf } from '../../link/identity.ts';
 
 const ofAll = /^(timeouts\.|network\.(serviceCidr|podCidr|nodeCidr|proxy)$)/;
@@ -99,9 +100,19 @@ export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile
 export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
   notedKeys(layout) ?? configuredKeys(layout.config);
 
+const reloadsKeys = (flags: FlagMap): boolean => goBoolean(String(flags[`${flag}-automatic-reload`])) === true;
+
+/** Returns the keys that a running replica keeps until it restarts. Undefined if they are unknown, or reloaded. */
+export function fixedKeysOf(layout: Layout, replica: string): KeyHashes | undefined {
+  const before = oldSettingsOf(layout, replica)['flags.kube-apiserver'] as FlagMap | undefined;
+  const flags = before ?? layout.config.flags['kube-apiserver'];
+  if (flags[flag] === undefined) return {};
+  return reloadsKeys(flags) ? undefined : notedKeys(layout);
+}
+
 /** True if automatic reload is on, but the API servers have not loaded the file's current keys yet. */
 export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
-  if (!goBoolean(String(layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`]))) return false;
+  if (!reloadsKeys(layout.config.flags['kube-apiserver'])) return false;
   const configured = await configuredKeys(layout.config);
   return configured !== undefined && !isDeepStrictEqual(configured, await keysInUse(layout));
 }

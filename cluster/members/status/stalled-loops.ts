@@ -80,7 +80,7 @@ export async function unreadableObjects(client: Requester): Promise<StalledLoop[
     const path = `/api/v1/${kind}?resourceVersion=0&labelSelector=kuorum.dev/none`;
     const error = await client.request('GET', path, undefined, timeoutSignal(askTimeoutMs)).catch((e: unknown) => e);
     if (!(error instanceof ApiError) || error.reason !== 'StorageReadError') continue;
-    const why = `its controllers of ${kind} wait, because the API server ${error.message}. Put the earlier key back into the file of --encryption-provider-config, or delete the objects as in docs/reference/security.md`;
+    const why = `its controllers of ${kind} wait, because the API server ${error.message}. Make sure that the file of --encryption-provider-config has their key. Only if that key is lost, delete the objects as in docs/reference/security.md`;
     return [{ name: 'kube-controller-manager', why, repair: 'kuorum down && kuorum up', isPartial: true }];
   }
   return [];
