@@ -8,7 +8,14 @@ import { UserError, throwUserError } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
-import { everStarted, lostReplicas, fenceRefusal, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
+import {
+  everStarted,
+  lostReplicas,
+  fenceRefusal,
+  replicaRoles,
+  runningComponents,
+  unfinishedText,
+} from '../../cluster/cluster.ts';
 import { danglingLinkFault, suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from './foreign-data.ts';
@@ -41,6 +48,8 @@ function targetsIn(directory: string): Target[] {
   if (runningComponents(layout).some((component) => layout.replicas.some(({ name }) => name === component))) {
     throw new UserError('only the data of a stopped cluster can be verified. Stop it first with `kuorum down`');
   }
+  const unfinished = unfinishedText(layout);
+  if (unfinished !== undefined) throw new UserError(unfinished);
   const lost = lostReplicas(layout, everStarted(layout));
   const lossText = 'its data is lost. Restore it, or run `kuorum up`, which heals the replica or says what to do';
   return layout.replicas
