@@ -28,8 +28,7 @@ export function folderGuard(layout: Pick<Layout, 'stateFile'>, realNode?: NodePl
       // check the node's files first, because a node that loses them may also lose its view of the cluster's folder
       if (realNode && isMissing(runtimeFolder))
         resolve(new Error(`the node's files in ${realNode.dir} were deleted. Its next start recreates them`));
-      else if (isMissing(layout.stateFile))
-        resolve(new Error(`${layout.stateFile} was deleted, so this cluster no longer exists`));
+      else if (isMissing(layout.stateFile)) resolve(new Error(`${layout.stateFile} was deleted or moved`));
     });
   });
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };

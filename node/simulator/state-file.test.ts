@@ -1,3 +1,4 @@
+import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { TestClock } from '../../base/testing/test-clock.ts';
@@ -52,3 +53,16 @@ for (const [serializeMs, delayMs] of [
     await file.flush();
   });
 }
+
+void t.test('StateFile makes its folder, but does not bring back one that was moved', async (t) => {
+  const folder = join(t.testdir(), 'cluster');
+  const failed = t.captureFn((_error: unknown) => {});
+  const file = new StateFile(join(folder, 'state.json'), new TestClock(), () => 1, failed);
+  file.changed();
+  await file.flush();
+  renameSync(folder, `${folder}-moved`);
+  file.changed();
+  await file.flush();
+  t.notOk(existsSync(folder));
+  t.equal(failed.calls.length, 1);
+});

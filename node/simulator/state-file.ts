@@ -21,6 +21,7 @@ export class StateFile<T> {
   readonly #snapshot: () => T;
   readonly #writes: PeriodicTask;
   #delayMs = writeDelayMsMin;
+  #hasFolder = false;
   #cancel: (() => void) | undefined;
   #writing: Promise<void> = Promise.resolve();
 
@@ -64,7 +65,9 @@ export class StateFile<T> {
   }
 
   async #replace(): Promise<void> {
-    await mkdir(dirname(this.#path), { recursive: true });
+    // only the first write makes the folder, so that a last write does not bring back a moved or deleted cluster
+    if (!this.#hasFolder) await mkdir(dirname(this.#path), { recursive: true });
+    this.#hasFolder = true;
     const startMs = this.#clock.monotonicMs();
     const text = JSON.stringify(this.#snapshot());
     const delayMs = (this.#clock.monotonicMs() - startMs) * writeDelayFactor;
