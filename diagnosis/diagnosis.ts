@@ -10,7 +10,7 @@ import { fieldInTemplate, withMistake } from './model/evidence.ts';
 import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from './model/object.ts';
 import { isFault, type Problem } from './model/problems.ts';
-import { haltedNodeProblems, withStalls } from './model/replica-problems.ts';
+import { haltedNodeProblems, listProblems, withStalls } from './model/replica-problems.ts';
 import type { HaltedNodes } from './model/replicas.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { ProblemFinder } from './problem-finder.ts';
@@ -160,13 +160,21 @@ function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean
 /** Returns the same problems that the dashboard shows, with their evidence. */
 export async function diagnose(
   client: KubeClient,
-  { record, knows }: Reading,
+  { record, knows, unread }: Reading,
   scope: Scope,
   nowMs: number,
 ): Promise<Diagnosis> {
   const { namespace, uid, more = [], halted = [], stalled = [] } = scope;
   const { problems, objects } = await new ProblemFinder(record, knows).find(namespace, nowMs);
-  const here = [...more, ...haltedNodeProblems(halted, record, problems), ...withStalls(stalled, problems)];
+  const unlisted = unread
+    .filter(({ reason }) => namespace === '' && !stalled.some(({ why }) => why.includes(reason)))
+    .flatMap(({ kind, reason }) => listProblems(kind, reason));
+  const here = [
+    ...more,
+    ...unlisted,
+    ...haltedNodeProblems(halted, record, problems),
+    ...withStalls(stalled, problems),
+  ];
   const chosen =
     uid === undefined ? here : here.filter(({ broken }) => broken.some((link) => concerns(record, uid, link)));
   const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) =>

@@ -107,6 +107,17 @@ export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem
   return [problemOf('components', 'router', haltCause('router', state, why))];
 }
 
+const listAdvice: readonly (readonly [error: RegExp, advice: string])[] = [
+  [/^failed to read one or more /, 'If they are encrypted, give the API servers their key again.'],
+  [/conversion webhook for /, 'Repair the conversion webhook that their CustomResourceDefinition names.'],
+];
+
+/** Returns a problem if no client can list a kind. `reason` is the error of a list. */
+export function listProblems(kind: string, reason: string): Problem[] {
+  const [, advice] = listAdvice.find(([error]) => error.test(reason)) ?? [];
+  return advice ? [problemOf('resources', kind, bad('cannot be listed', `${capitalized(reason)}.`, advice))] : [];
+}
+
 /** True if the problem may exist only because the stalled scheduler or controllers no longer update objects. */
 function waitsFor({ name, isPartial }: StalledLoop, problem: Problem): boolean {
   const { cause, broken } = problem;
