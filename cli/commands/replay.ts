@@ -10,7 +10,7 @@ import { UserError } from '../../base/user-error.ts';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { withBackup } from '../backup/with-backup.ts';
-import { changesIn, historyText, revisionAt } from '../recording/history.ts';
+import { changesIn, hasEncryptedValues, historyText, revisionAt } from '../recording/history.ts';
 import { unpackRecording, type RecordingMetadata } from '../recording/recording-file.ts';
 import { startReplayed } from '../recording/replayed-cluster.ts';
 import { runCommand } from './run-command.ts';
@@ -24,6 +24,8 @@ export interface ReplayOptions {
 
 function printHistory(store: BackupFile, target: string | undefined, marksFile: string): void {
   const marks = existsSync(marksFile) ? readFileSync(marksFile, 'utf8') : '';
+  const hasEncrypted = hasEncryptedValues(store);
+  if (hasEncrypted && target === undefined) notice('the history leaves out encrypted objects');
   let isEmpty = true;
   for (const line of historyText(store, target, marks)) {
     print(line);
@@ -31,7 +33,7 @@ function printHistory(store: BackupFile, target: string | undefined, marksFile: 
   }
   if (isEmpty && target !== undefined) {
     throw new UserError(
-      `the recording has no ${target}. Write the kind in full, as in "deployment/web" or "shop/deployment/web"`,
+      `the recording has no ${target}${hasEncrypted ? ', unless it is encrypted' : ''}. Write the kind in full, as in "deployment/web" or "shop/deployment/web"`,
     );
   }
 }

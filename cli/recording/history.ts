@@ -2,6 +2,7 @@ import { dayMs } from '../../base/clock.ts';
 import { isDate } from '../../api/meta/time.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
+import { isEncrypted } from '../../apiserver/storage/encryption/value-ciphers.ts';
 import { objectIn } from '../../base/json-object.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -52,6 +53,11 @@ function timesOf(object: KubeObject & Timed): number[] {
 function parsed(value: Uint8Array): KubeObject | undefined {
   const object = objectIn(Buffer.from(value).toString()) as KubeObject | undefined;
   return typeof object?.kind === 'string' ? object : undefined;
+}
+
+export function hasEncryptedValues(backup: BackupFile): boolean {
+  for (const { tombstone, kv } of backup.records()) if (!tombstone && isEncrypted(kv.value)) return true;
+  return false;
 }
 
 /** Yields all changes of objects in order, beginning with the state after the store's last compaction. */

@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { createLog } from '../../base/log.ts';
+import { notice } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { customResourceDefinitions } from '../../client/resources.ts';
@@ -24,16 +25,30 @@ import { serveRecordedNodes } from './recorded-nodes.ts';
 import type { RecordingMetadata } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
+const keepsAllFields = {
+  schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+  selectableFields: undefined,
+};
+
 /**
- * Changes each CRD that has a conversion webhook to serve only its storage version. The webhook does not run during a
- * replay, so the custom resources could not be read otherwise.
+ * Changes each CRD that has a conversion webhook to serve only the versions in which objects are stored. The webhook
+ * does not run during a replay, so the custom resources could not be read otherwise. With several such versions, the
+ * schemas go too, because one version's schema would prune the fields of another.
  */
 async function withoutConversion(client: KubeClient): Promise<void> {
   const definitions = client.resource(customResourceDefinitions);
   const { items } = await definitions.list();
-  for (const { metadata, spec } of items) {
+  for (const { metadata, spec, status } of items) {
     if (spec.conversion?.strategy !== 'Webhook') continue;
-    const versions = spec.versions.map((version) => ({ ...version, served: version.storage }));
+    const stored = status?.storedVersions ?? [];
+    const isMixed = stored.length > 1;
+    if (isMixed)
+      notice(`each of the ${spec.names.plural} has the fields of its stored version: ${stored.join(' or ')}`);
+    const versions = spec.versions.map((version) => ({
+      ...version,
+      served: version.storage || stored.includes(version.name),
+      ...(isMixed && keepsAllFields),
+    }));
     const change = { spec: { conversion: { strategy: 'None', webhook: null }, versions } };
     await definitions.patch(metadata?.name ?? '', 'merge', change);
   }
