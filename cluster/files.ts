@@ -42,7 +42,13 @@ export {
   saveState,
   updateState,
 } from './state/layout/state.ts';
-export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
+export {
+  type ClusterPlace,
+  type FoundFolder,
+  dataDirOf,
+  findFolder,
+  folderOfKubeconfig,
+} from './state/project/find-folder.ts';
 export { hasLostProject, mayBeUnmounted, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {
   DamagedStateError,

@@ -33,6 +33,7 @@ import {
   clusterFolderFault,
   componentsOf,
   findState,
+  folderOfKubeconfig,
   hasLostProject,
   layoutOf,
   originalOf,
@@ -136,10 +137,18 @@ async function startAll(plan: Plan): Promise<Running> {
   return { cluster, interrupted, ranBefore, isBalancerNew: plan.stopped.includes('front'), faults };
 }
 
+/** Other commands find a stopped cluster through KUBECONFIG and advise `kuorum up`, which ignores that variable. */
+function otherClusterNotes(options: UpOptions, dataDir: string): string[] {
+  const isNew = (options.dataDir ?? options.file) === undefined && findState(dataDir) === undefined;
+  const other = isNew ? folderOfKubeconfig()?.folder : undefined;
+  if (other === undefined) return [];
+  return [`This makes a new cluster. For the one in KUBECONFIG, run \`kuorum up --data-dir ${shellQuote(other)}\``];
+}
+
 /** Validates the desired configuration, and returns the steps to reach it. */
 async function planFor(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Plan> {
   const { config, origin, notes } = wantedFor(options, place, dataDir);
-  for (const note of notes) print(note);
+  for (const note of [...notes, ...otherClusterNotes(options, dataDir)]) print(note);
   for (const note of await checkFlags(layoutOf(config))) print(note);
   return Cluster.plan({ config: await onWantedPorts(config, options), origin }, print);
 }

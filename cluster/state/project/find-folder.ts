@@ -89,7 +89,7 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
 }
 
 /** If $KUBECONFIG names a file inside a cluster's folder, returns that folder. */
-function folderOfKubeconfig(): FoundFolder | undefined {
+export function folderOfKubeconfig(): FoundFolder | undefined {
   const paths = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(existsSync);
   const folder = paths.flatMap((path) => [resolve(path), realpathSync(path)].map(dirname)).find(hasCluster);
   return folder === undefined ? undefined : { folder, isDefault: false };
