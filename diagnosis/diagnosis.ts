@@ -6,6 +6,7 @@ import { pods, resourcePath } from '../client/resources.ts';
 import type { StalledLoop } from '../client/stalled-loop.ts';
 import type { KubeClient } from '../client/types.ts';
 import { isGuess, unknownId, type Cause, type EventNote } from './model/causes/cause.ts';
+import { eventUidOf } from './model/causes/cluster-view.ts';
 import { fieldInTemplate, withMistake } from './model/evidence.ts';
 import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from './model/object.ts';
@@ -133,7 +134,9 @@ async function findingOf(
     isCauseKnown: cause.id !== unknownId && cause.isVague !== true,
     isGuess: isGuess(cause.advice),
     affected: broken.map((link) => named(record, link)),
-    events: record.events.about(first.uid).map((event) => ({ ...event, message: hide(event.message) })),
+    events: record.events
+      .about(eventUidOf(pod) ?? first.uid)
+      .map((event) => ({ ...event, message: hide(event.message) })),
     log: log && { pod: first.name, container: log.container, lines: excerptOfLog(lines, logLinesMax) },
   };
 }

@@ -88,7 +88,9 @@ export async function inspectContainer(
     );
   const sources = (await Promise.all(reads)).flat();
   const lines = withoutSecrets(logged, sources);
-  const said = log === undefined ? withoutSecrets([refusal ?? ''], sources) : lines;
+  // a simulated container's log begins with a notice, which is not the program's
+  const own = lines.filter((line) => !line.startsWith('kuorum-embedded: '));
+  const said = log === undefined ? withoutSecrets([refusal ?? ''], sources) : own;
   const mistake = findMistake({ pod, container, path, lines: said, sources, cluster }, log !== undefined);
   const probes = cluster.events(pod).filter(({ reason }) => reason === 'Unhealthy');
   return { lines, mistake, hide: hiderOf([...states, ...probes], sources) };

@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { eventUidOf } from '../../diagnosis/model/causes/cluster-view.ts';
 import { lastLines } from '../../diagnosis/diagnosis.ts';
 import { fieldInTemplate, type Evidence, type EvidenceRequest } from '../../diagnosis/model/evidence.ts';
 import { excerptOfLog, readLinesMax } from '../../diagnosis/model/mistakes/log-excerpt.ts';
@@ -50,7 +51,7 @@ export const showEvidence =
     const atMs = at === '' ? Infinity : Date.parse(at);
     const recorded = record.objects.get(of.uid);
     const object = recorded && record.versionAt(recorded, atMs);
-    let evidence: Evidence = { events: record.events.about(of.uid, atMs) };
+    let evidence: Evidence = { events: record.events.about(eventUidOf(object) ?? of.uid, atMs) };
     const add = async (more: Evidence): Promise<void> => {
       evidence = { ...evidence, ...more };
       await send(evidence);

@@ -2,6 +2,7 @@ import { escapeValue } from '../../api/meta/fields.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { endpointSlices, apiVersionOf } from '../../client/resources.ts';
+import { eventUidOf } from '../../diagnosis/model/causes/cluster-view.ts';
 import { briefOf } from '../../diagnosis/model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
 import { networkTables } from '../model/network-tables.ts';
@@ -104,7 +105,7 @@ function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: n
       object === undefined
         ? []
         : networkTables(kind, object, slices, new RecordView(record, knows, systemClock.nowMs(), atMs)),
-    events: record.events.about(uid, atMs),
+    events: record.events.about(eventUidOf(object) ?? uid, atMs),
     owners: (recorded === undefined ? [] : record.ownersOf(recorded)).reverse().map((owner) => relativeOf(owner, 0)),
     hasLogs: kind === 'pods' || below.children.some(({ link }) => link.kind === 'pods'),
   };

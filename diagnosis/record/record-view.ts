@@ -4,7 +4,7 @@ import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
-import { listOf, nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
+import { listOf, nameOf, namespaceOf, eventUidOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
 import { byLink, type AnyObject, type ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
@@ -111,7 +111,7 @@ export class RecordView implements ClusterView {
   }
 
   events(object: WithMetadata, container?: string): EventNote[] {
-    const uid = uidOf(object);
+    const uid = eventUidOf(object) ?? '';
     this.read.add(uid);
     const notes = this.#record.events.about(uid, this.#atMs);
     return container === undefined ? notes : notes.filter((note) => (note.container ?? container) === container);

@@ -40,7 +40,7 @@ export function nodeCause(node: AnyObject, cluster: ClusterView): Cause | undefi
       'does not answer',
       'The cluster has not heard from this node for a while. After five minutes, its pods are replaced on other nodes.',
       machine === undefined
-        ? `Check that the machine is up and reachable. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`
+        ? `Check that the machine is up and reachable. In Kuorum, run \`kuorum start ${nameOf(node)}\`, or \`kuorum resume ${nameOf(node)}\` if it is paused.`
         : `Check that the machine ${machine} is up and reachable. Run \`kuorum status\` there.`,
     );
   }

@@ -1,3 +1,4 @@
+import { mirrorAnnotation } from '../../../api/validation/pod-annotations.ts';
 import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
@@ -42,6 +43,9 @@ export const jobKind = 'jobs.batch';
 export const namespaceOf = ({ metadata }: WithMetadata): string => metadata?.namespace ?? '';
 export const nameOf = ({ metadata }: WithMetadata): string => metadata?.name ?? '';
 export const uidOf = ({ metadata }: WithMetadata): string => metadata?.uid ?? '';
+/** Returns the uid that an object's events name. Those of a mirror pod name its static pod. */
+export const eventUidOf = (object: WithMetadata | undefined): string | undefined =>
+  object?.metadata?.annotations?.[mirrorAnnotation] ?? object?.metadata?.uid;
 
 /** Returns the reference to an owner of a built-in workload kind. A custom resource may have the same `kind`. */
 export const builtInOwner = ({ metadata }: WithMetadata, kind: string): { readonly name: string } | undefined =>

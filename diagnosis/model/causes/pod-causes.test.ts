@@ -345,6 +345,18 @@ const cases: readonly Case[] = [
     events: [event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.')],
     what: 'restarts after its node was stopped',
   },
+  {
+    name: 'a static pod that was stopped with its node',
+    pod: { metadata: { annotations: { 'kubernetes.io/config.mirror': 'hash' } } },
+    state: { terminated: { exitCode: 137, reason: 'Error', finishedAt: ago(40) } },
+    events: [eventOf('hash', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.')],
+    what: 'restarts',
+  },
+  {
+    name: 'a pod that has preempted others',
+    pod: { status: { ...pending('0/1 nodes are available: 1 Insufficient cpu.').status, nominatedNodeName: 'node-1' } },
+    what: 'waits for room on node-1',
+  },
   { name: 'a finished pod', pod: { status: { phase: 'Succeeded' } }, state: ended(0), what: undefined },
 ];
 

@@ -261,7 +261,12 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
   }
   const ofGang = gangCause(pod, cluster);
   if (ofGang !== undefined) return ofGang;
+  const nominated = pod.status?.nominatedNodeName;
   const refusal = refusalOf(pod);
+  if (refusal !== undefined && nominated) {
+    const evicted = `The scheduler has evicted pods of lower priority from ${nominated}.`;
+    return warning(`waits for room on ${nominated}`, evicted, 'Wait until those pods have ended.');
+  }
   if (refusal !== undefined) return refusalCause(pod, refusal, cluster);
   const why = 'No scheduler has processed this pod.';
   if (schedulerName === 'default-scheduler')

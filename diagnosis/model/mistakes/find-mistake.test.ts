@@ -418,3 +418,9 @@ void t.test('the advice to add a variable is certain only if the log speaks of t
   };
   for (const [log, advice] of Object.entries(cases)) t.equal((await findingsOf({ log }))[0]?.advice, advice, log);
 });
+
+void t.test('the notice of a simulated container does not count as the log of its program', async (t) => {
+  const log = 'getaddrinfo EAI_AGAIN registry.example.com';
+  t.match(await findingsOf({ log }), [{ why: /does not resolve/ }]);
+  t.notMatch((await findingsOf({ log: `kuorum-embedded: simulated: ${log}` }))[0]!.why, /does not resolve/);
+});
