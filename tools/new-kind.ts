@@ -1,4 +1,4 @@
-/** Generates the file with a kind's rules, and its test. Usage: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
+/** Generates a kind's rules and their test. Usage: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -31,7 +31,7 @@ void t.test('a recording that tar has repacked opens, unless its about.json is w
     execFileSync('tar', ['czf', '../run.tar.gz', '.'], { cwd: join(folder, 'files') });
     return unpackRecording(join(folder, 'run.tar.gz'), join(folder, 'out'));
   };
-  t.same(await unpack(JSON.stringify(about)), about);
+  t.strictSame(await unpack(JSON.stringify(about)), about);
   t.equal(readFileSync(join(t.testdirName, 'out/logs/node-1.log'), 'utf8'), 'line');
   for (const text of ['', '{', 'null', '{}', JSON.stringify({ ...about, format: 2 })]) {
     await t.rejects(unpack(text), /is damaged: about.json is not/, text);
