@@ -63,7 +63,7 @@ export { runtimeNoteOf, switchHint } from './processes/runtime/choose-runtime.ts
 export { nodeNotes } from './processes/runtime/node-notes.ts';
 export { componentRestarter, restartsComponents } from './plan/start/restart-crashed.ts';
 export { checkLoopback } from './plan/start/loopback.ts';
-export { beginStart, endStart } from './plan/start/start-one.ts';
+export { endStart } from './plan/start/start-one.ts';
 export type {
   ClusterStatus,
   LeaderChange,

@@ -26,7 +26,7 @@ import type { Wanted } from './plan/wanted.ts';
 import { changeMembers, performSteps, runPlan, withRun } from './plan/run.ts';
 import type { RunOptions } from './plan/steps/step-kind.ts';
 import { checkNodesSeeProgram, healthyOf, votingInStore } from './plan/start/restart-component.ts';
-import { startOne } from './plan/start/start-one.ts';
+import { beginStart, endStart, type Start } from './plan/start/start-one.ts';
 import { clusterStatus, findLeader, type ClusterStatus } from './members/status/cluster-status.ts';
 import { refuseRoot } from './state/folders/cluster-owner.ts';
 import { refuseSingleProcess } from './processes/lifecycle/single-process.ts';
@@ -84,12 +84,10 @@ export class Cluster {
     if (layout.config.machines) await checkKeys(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
     const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
-    return planUpgrade(layout, observe(layout, layout), {
-      leader,
-      reached,
-      voting: await votingInStore(layout),
-      allowsOutage,
-    });
+    const observed = observe(layout, layout);
+    if (layout.replicas.length > 1 && layout.replicas.some(({ name }) => observed.outdated.includes(name)))
+      await checkKeysOfRunning(layout, layout);
+    return planUpgrade(layout, observed, { leader, reached, voting: await votingInStore(layout), allowsOutage });
   }
 
   /**
@@ -119,10 +117,15 @@ export class Cluster {
     return runPlan(this.layout, planned, options);
   }
 
+  /** Starts a component that has its own process. `endStart` waits until it is ready. */
+  async beginStart(name: string): Promise<Start> {
+    if (name.startsWith('replica-')) await checkKeysOfRunning(this.layout, this.layout);
+    return beginStart(this.layout, name);
+  }
+
   /** Starts a component. Resolves with the milliseconds until it was ready. */
   async startComponent(name: string): Promise<number> {
-    if (name.startsWith('replica-')) await checkKeysOfRunning(this.layout, this.layout);
-    return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
+    return this.#halt(name, undefined) ? 0 : endStart(this.layout, await this.beginStart(name));
   }
 
   /** Starts the component's process without waiting until it is ready. */

@@ -6,7 +6,6 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import {
   Cluster,
-  beginStart,
   checkRunFiles,
   endStart,
   hasWholeKubeconfig,
@@ -130,7 +129,7 @@ async function startWithoutHealing(dataDir: string, component: string): Promise<
   // release the lock before waiting: the component may depend on others, which another command must be able to start
   const { layout, begun } = await changeCluster(dataDir, async (layout) => {
     const cluster = new Cluster(layout);
-    if (!isInFleet(layout, component)) return { layout, begun: await beginStart(layout, component) };
+    if (!isInFleet(layout, component)) return { layout, begun: await cluster.beginStart(component) };
     await cluster.startComponent(component);
     print(`${component} works again`);
     return { layout, begun: undefined };

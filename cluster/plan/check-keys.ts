@@ -28,7 +28,7 @@ export async function checkKeysOfRunning({ config }: Layout, existing: Layout): 
     const resource = wanted && used && (unreadable(wanted, used) ?? unreadable(used, wanted));
     if (resource === undefined) continue;
     throw new UserError(
-      `Nothing was changed: the encryption keys have changed since ${name} started, so it and a replica that starts now ` +
+      `the encryption keys have changed since ${name} started, so it and a replica that starts now ` +
         `could not read each other's ${resource}. Undo that change, or first apply it with \`kuorum down\` and \`kuorum up\``,
     );
   }

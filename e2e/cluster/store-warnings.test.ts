@@ -58,9 +58,20 @@ void t.test('the history of a recording says that it lacks encrypted objects', a
 
 void t.test('no replica is added while the running one has other keys, and doctor names the edited file', async (t) => {
   writeKey(3);
-  t.match(await said('scale', '--replicas', '3'), /Nothing was changed: the encryption keys have changed since/);
+  t.match(await said('scale', '--replicas', '3'), /the encryption keys have changed since/);
   t.equal(loadState(cluster.dataDir).config.replicas, 1);
   t.match(await said('doctor'), /keys\.json has changed since the start/);
+});
+
+void t.test('no command restarts one of several replicas with other keys', async (t) => {
+  writeKey(2);
+  await cluster.run('scale', '--replicas', '3');
+  await cluster.run('stop', 'replica-3');
+  writeKey(3);
+  for (const words of ['start replica-3', 'up --detach', 'replace replica-3'])
+    t.match(await said(...words.split(' ')), /the encryption keys have changed since replica-1 started/, words);
+  writeKey(2);
+  await cluster.run('start', 'replica-3');
 });
 
 void t.test('up reports an alarm of a running store', async () => {
