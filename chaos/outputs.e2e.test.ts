@@ -53,3 +53,8 @@ void t.test('a run that ends early leaves no result of an earlier run', async (t
     t.notOk(existsSync(old), args.join(' '));
   }
 });
+
+void t.test('a scenario file in place of the command gets the advice to use --scenario', async (t) => {
+  const { code, stderr } = await kuorum(['chaos', 'mine.yaml']);
+  t.strictSame([code, stderr], [2, 'kuorum: to run a scenario file, write --scenario mine.yaml\n']);
+});

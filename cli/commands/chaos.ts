@@ -100,6 +100,8 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);
+  // kubectl caches discovery by port, and an earlier cluster on this port may have had other CRDs
+  if (isOwn) env['KUBECACHEDIR'] ??= join(cluster.layout.dataDir, 'cache');
   const recordingFile = (): string => resolve(flags.report ?? temporaryFolder(), 'recording.tgz');
   let keepsData = flags.dataDir !== undefined;
   try {
@@ -125,6 +127,8 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
   }
   const settings = settingsOf(command, flags, progress);
   if (!flags.dryRun) clearOutputs(command, settings, flags);
+  if (/\.ya?ml$/i.test(command[0] ?? ''))
+    throw new UserError(`to run a scenario file, write --scenario ${shellQuote(command[0]!)}`);
   checkCommand(command);
   await checkManifests(settings.scenario);
   if (!flags.dryRun) process.exit(await runWith(command, settings, flags));

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { dirname, join } from 'node:path';
 import { startError } from '../../base/system/check-command.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { GroupSignals } from '../../base/system/group-signals.ts';
@@ -34,7 +35,9 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
         void maybeForward(signal);
       });
     }
-    const command = spawn(name, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } });
+    // kubectl caches discovery by port, and an earlier cluster on this port may have had other CRDs
+    const env = { KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), ...process.env, KUBECONFIG: kubeconfig };
+    const command = spawn(name, args, { stdio: 'inherit', env });
     command.once('error', (error) => reject(startError(name, error)));
     command.once('exit', (exitCode, signal) => {
       resolve({ code: exitCode ?? signalCode + constants.signals[signal ?? 'SIGKILL'], isInterrupted });

@@ -34,14 +34,14 @@ const nodeTimeoutMs = 180_000;
 /** The command may have left the cluster without a majority, so that its API does not answer. */
 const problemsTimeoutMs = 30_000;
 
-/** Returns the default recording path. Each user has one such file, and the next failed run overwrites it. */
+/** Returns the default recording path. Each user has one such file, which a later failed run overwrites. */
 function defaultFile(): string {
   const uid = process.getuid?.() ?? 0;
   const file = join(tmpdir(), `kuorum-failed-run-${uid}.tgz`);
   const old = lstatSync(file, { throwIfNoEntry: false });
-  // in a shared temporary folder, another user may have created a file with this name
-  const isOurs = old === undefined || (old.isFile() && old.uid === uid);
-  return isOurs ? file : join(tmpdir(), `kuorum-failed-run-${uid}-${process.pid}.tgz`);
+  // keep another user's file, and the recording of a run that failed while this one ran
+  const isFree = old === undefined || (old.isFile() && old.uid === uid && old.mtimeMs < performance.timeOrigin);
+  return isFree ? file : join(tmpdir(), `kuorum-failed-run-${uid}-${process.pid}.tgz`);
 }
 
 async function keepFailure(

@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -89,6 +98,15 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(await once(run, 'exit'), [3, null]);
     t.ok(existsSync(file));
     t.strictSame(folders(), []);
+  });
+
+  await t.test('a failed run keeps the recording of a run that failed meanwhile', async (t) => {
+    const folder = t.testdir();
+    const file = join(folder, `kuorum-failed-run-${process.getuid!()}.tgz`);
+    const { command, args, env } = kuorumProgram(['run', '--', 'sh', '-c', 'echo other > "$0"; exit 3', file]);
+    const { stderr } = await execute(command, args, { env: { ...env, TMPDIR: folder } });
+    t.match(stderr, /replay .*kuorum-failed-run-\d+-\d+\.tgz/);
+    t.equal(readFileSync(file, 'utf8'), 'other\n');
   });
 
   await t.test('a mistake in --apply gets a message without a stack trace', async (t) => {
