@@ -91,7 +91,8 @@ export function refuseOtherCluster(layout: Layout): void {
   if (other === undefined) return;
   throw new UserError(
     `the cluster in ${layout.dataDir} is stopped, and another cluster uses its ports. ` +
-      `Stop that one with \`kuorum down --data-dir ${shellQuote(other)}\`, then start this one with \`kuorum up\``,
+      `Stop that one with \`kuorum down --data-dir ${shellQuote(other)}\`, ` +
+      `then start this one with \`kuorum up --data-dir ${shellQuote(layout.dataDir)}\``,
   );
 }
 
