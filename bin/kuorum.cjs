@@ -5,7 +5,7 @@ const { accessSync, constants, existsSync } = require('node:fs');
 const { dirname, join, resolve } = require('node:path');
 const { pathToFileURL } = require('node:url');
 
-const oldestNode = '20.18.1';
+const oldestNode = '26.10.0';
 const rankOf = (version) => version.split('.').reduce((rank, part) => rank * 1000 + Number.parseInt(part, 10), 0);
 if (rankOf(process.versions.node) < rankOf(oldestNode)) {
   const found = `this is ${process.version} (${process.execPath})`;

@@ -150,7 +150,7 @@ function compile(bundle, ...codes) {
   const script = new vm.Script(source, {
     filename: bundle,
     cachedData: cachedCode(bundle, source, code),
-    importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+    importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
   setFlags(heapFlags);
   return { script, source, isCached: code !== undefined };

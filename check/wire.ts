@@ -15,9 +15,7 @@ import type {
 } from './history.ts';
 
 /**
- * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. When you edit the
- * object literals here, set absent fields to undefined, and put spreads last. Otherwise Node.js 20 gives each object
- * its own V8 hidden class, which slows down all code that reads them.
+ * Converts a history's requests to etcd's messages, and etcd's responses to a history's results.
  */
 
 export const bytesOf = (text: string): Uint8Array => {

@@ -11,14 +11,13 @@ const { waitForFile } = require('./runtime/container/wait-for-file.ts');
 const { NetworkDialer } = require('./runtime/pod/network-dialer.ts');
 const { runProgram } = require('./runtime/run-program.ts');
 const { mkdirSync, openSync, writeSync } = require('node:fs');
-setTimeout(async () => { // wait until tsx has closed its socket
+(async () => {
 await ${ready};
 try { for (;;) openSync('/dev/null'); } catch {}
 ${code}
-}, 100);`;
-  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '--import', 'tsx', '-e', program];
-  const env = { ...process.env, TSX_DISABLE_CACHE: '1' }; // writing the cache would free descriptors later
-  return spawnSync('sh', limited, { cwd: fileURLToPath(new URL('.', import.meta.url)), env, encoding: 'utf8' });
+})();`;
+  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '-e', program];
+  return spawnSync('sh', limited, { cwd: fileURLToPath(new URL('.', import.meta.url)), encoding: 'utf8' });
 }
 
 void t.test('starting a program fails, and the process survives, if no file descriptor is free', async (t) => {
@@ -106,8 +105,7 @@ void t.test('the periodic check of memory use needs no descriptor', async (t) =>
   const { status, stderr } = runStarved(
     'check(); setTimeout(() => {}, 100);',
     `let check;
-const clock = require('../base/clock.ts');
-require.cache[require.resolve('../base/clock.ts')].exports = { ...clock, inBackground: (_, run) => (check = run) };
+require('../base/time/beat.ts').Beat.prototype.every = (_, run) => (check = run);
 require('../base/system/release-memory.ts').releaseMemoryWhenIdle();`,
   );
   t.equal(status, 0, stderr);

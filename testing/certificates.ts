@@ -18,7 +18,7 @@ async function pemOfKey(key: webcrypto.CryptoKey): Promise<string> {
 
 /** Returns the PEM of a key that can sign the tokens of service accounts. */
 export const newTokenKey = (): string =>
-  generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
 
 export interface CertificateTerms {
   /** subject alternative names in addition to the loopback ones */

@@ -121,7 +121,7 @@ const options = {
   write: false,
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   format: 'cjs',
   alias: copiedAlias,
   external: [copiedPattern, ...optional],

@@ -1,9 +1,9 @@
-// Bundles the test files and all their imports, including packages. A test process that starts from a bundle needs a
-// quarter of the CPU time that it needs with tsx, and a run has hundreds of test files.
+// Bundles the test files and all their imports, including packages. A test process that starts from a bundle needs much
+// less CPU time than one that loads the sources, and a run has hundreds of test files.
 import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { external as nativeModules } from './build.mjs';
 
@@ -27,19 +27,13 @@ const sourceUrls = {
     }),
 };
 
-/**
- * Uses the single-file build of @peculiar/x509: the 40 modules of its default build take as long to load as all other
- * code together. The library needs reflect-metadata to be imported first.
- */
+/** @peculiar/x509 needs reflect-metadata to be imported first, but a split bundle may reorder imports. */
 const certificates = {
   name: 'certificates',
-  setup: ({ onResolve, onLoad }) => {
-    const file = fileURLToPath(new URL('../node_modules/@peculiar/x509/build/x509.es.js', import.meta.url));
-    onResolve({ filter: /^@peculiar\/x509$/ }, () => ({ path: file }));
-    onLoad({ filter: /\/x509\.es\.js$/ }, ({ path }) => ({
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /@peculiar\/x509\/build\/index\.js$/ }, ({ path }) => ({
       contents: `import 'reflect-metadata';\n${readFileSync(path, 'utf8')}`,
-    }));
-  },
+    })),
 };
 
 // the globals that CommonJS packages expect
@@ -101,7 +95,7 @@ export async function compileTests(root, files) {
     bundle: true,
     splitting: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     external,
     alias: { 'async-hook-domain': join(root, 'tools', 'tap-domain.mjs') },

@@ -1,6 +1,6 @@
 /**
  * Generates api/types/*.ts (TypeScript interfaces) and api/schema/table.generated.ts (the type table as data)
- * from api/data/*.json, which describe Kubernetes' types. Run: npx tsx tools/generate-api.ts
+ * from api/data/*.json, which describe Kubernetes' types. Run: node tools/generate-api.ts
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 

@@ -2,7 +2,7 @@
  * Generates apiserver/authorization/bootstrap-objects.generated.ts from api/data/kubernetes-bootstrap.json: the roles,
  * bindings, priority classes and flow schemas of a new Kubernetes cluster. This tool also fills each aggregated role
  * with the rules of the roles that it selects; in Kubernetes, a controller does that at run time.
- * Run: npx tsx tools/generate-bootstrap-policy.ts
+ * Run: node tools/generate-bootstrap-policy.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 

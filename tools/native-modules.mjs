@@ -29,7 +29,7 @@ export async function nativeModules(esbuild, output) {
       write: false,
       bundle: true,
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format: 'cjs',
       minifySyntax: true,
       logLevel: 'warning',

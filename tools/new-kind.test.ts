@@ -31,7 +31,7 @@ void t.test('adding a kind changes only one source file, and the API server then
     (file) => readFileSync(join(root, file), 'utf8') !== readFileSync(file, 'utf8'),
   );
   t.strictSame(changed, [record]);
-  const { stdout } = await promisify(execFile)('node', ['--import', 'tsx', test], { cwd: root });
+  const { stdout } = await promisify(execFile)('node', [test], { cwd: root });
   t.match(stdout, /^# pass|^ok 1 /m);
 
   t.throws(() => addKind('node.k8s.io/v1', 'RuntimeClass', root), new Error(`${record} exists`));

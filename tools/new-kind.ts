@@ -1,4 +1,4 @@
-/** Generates a kind's rules and their test. Usage: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
+/** Generates a kind's rules and their test. Usage: node tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -159,7 +159,7 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
   const { group, version } = parseGroupVersion(apiVersion);
   const info = resourceForKind(group, version, kind);
   if (info === undefined) {
-    throw new Error(`the type table has no ${kind} in ${apiVersion}; update it first: npx tsx tools/generate-api.ts`);
+    throw new Error(`the type table has no ${kind} in ${apiVersion}; update it first: node tools/generate-api.ts`);
   }
   if (!info.verbs.includes('get')) {
     throw new Error(
@@ -181,7 +181,7 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [apiVersion, kind] = process.argv.slice(2);
   if (apiVersion === undefined || kind === undefined) {
-    console.error('usage: npx tsx tools/new-kind.ts GROUP/VERSION KIND');
+    console.error('usage: node tools/new-kind.ts GROUP/VERSION KIND');
     process.exitCode = 2;
   } else {
     try {

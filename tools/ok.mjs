@@ -2,14 +2,14 @@
 // The static checks run in parallel, because several of them are single-threaded. The tests run after them.
 import { spawn } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
-import { refuseUsage, scriptFlags } from '../base/testing/script-flags.mjs';
+import { refuseUsage, scriptFlags } from '../base/testing/script-flags.ts';
 
 const commands = {
   types: 'tsc --noEmit && tsc --noEmit -p dashboard/page',
   lint: 'oxlint --type-aware --deny-warnings',
   format: 'oxfmt --list-different',
-  layers: 'tsx tools/layers.ts',
-  tidy: 'tsx tools/tidy.ts',
+  layers: 'node tools/layers.ts',
+  tidy: 'node tools/tidy.ts',
 };
 const { values: flags, positionals: names } = scriptFlags(import.meta.url, {
   allowPositionals: true,

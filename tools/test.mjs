@@ -11,7 +11,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join, relative } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { scriptFlags } from '../base/testing/script-flags.mjs';
+import { scriptFlags } from '../base/testing/script-flags.ts';
 import { build } from './build.mjs';
 import { compileTests, withSourcePositions } from './compile-tests.mjs';
 import { likeMacos } from './like-macos.mjs';

@@ -3,7 +3,6 @@
  * the `Update` entries, caps their number, and strips fields that no manager can own. updater.ts computes which manager
  * owns which field.
  */
-import { withFields } from '../../base/with-fields.ts';
 import { isObject } from '../../base/json-object.ts';
 import { clone } from '../meta/clone.ts';
 import { compareText } from '../meta/go-text.ts';
@@ -77,7 +76,7 @@ const metadataOf = (object: Json): Metadata => (isObject(object['metadata']) ? o
 /** Returns the object with `entries` as its managedFields. */
 function withManagedFields(object: Json, entries: ManagedFieldsEntry[] | undefined): Json {
   const metadata = metadataOf(object);
-  if (entries !== undefined) return { ...object, metadata: withFields(metadata, { managedFields: entries }) };
+  if (entries !== undefined) return { ...object, metadata: { ...metadata, managedFields: entries } };
   if (!Object.hasOwn(metadata, 'managedFields')) return object;
   const { managedFields: _, ...rest } = metadata;
   return { ...object, metadata: rest };

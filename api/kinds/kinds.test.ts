@@ -11,7 +11,7 @@ void t.test('every resource in the type table has exactly one kind record', (t) 
   t.strictSame(
     kinds.map(({ info }) => nameOf(info)).sort(),
     resources.map(nameOf).sort(),
-    'to add a missing record, run npx tsx tools/new-kind.ts',
+    'to add a missing record, run node tools/new-kind.ts',
   );
   t.end();
 });

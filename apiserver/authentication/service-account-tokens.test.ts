@@ -9,7 +9,7 @@ const pem = (type: 'rsa' | 'ec'): string =>
   (type === 'rsa'
     ? generateKeyPairSync('rsa', { modulusLength: 2048 })
     : generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  ).privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  ).privateKey.export({ type: 'pkcs8', format: 'pem' });
 
 const start = Date.parse('2026-01-01T00:00:00Z');
 const rsa = pem('rsa');
@@ -176,7 +176,7 @@ void t.test('mint refuses invalid requests', async (t) => {
       new ServiceAccountTokens({
         store: new FakeStore(),
         nowMs: () => 0,
-        signingKey: generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
+        signingKey: generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }),
       }),
     /cannot sign service account tokens/,
   );

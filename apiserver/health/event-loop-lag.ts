@@ -2,7 +2,6 @@ import { createHistogram } from 'node:perf_hooks';
 import { inBackground, systemClock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric } from '../../base/metrics/metrics-text.ts';
-import { mainThreadCpu } from './thread-cpu.ts';
 
 /** The sampling period in a busy process. We do not use Node.js' monitor, which samples every 10 ms even when idle. */
 const busyPeriodMs = 20;
@@ -24,9 +23,13 @@ interface Lateness {
   readonly ownMs: number | undefined;
 }
 
+function readCpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+}
+
 /** Calls `record` with how late a periodic timer fires. It samples often in a busy process, seldom in an idle one. */
 function watchLateness(record: (lateness: Lateness) => void): void {
-  const readCpuMs = mainThreadCpu() ?? ((): number => performance.eventLoopUtilization().active);
   let cpuMs = readCpuMs();
   let measuredMs = systemClock.monotonicMs();
   const measure = (periodMs: number): void => {

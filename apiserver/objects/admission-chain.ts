@@ -1,4 +1,3 @@
-import { withFields } from '../../base/with-fields.ts';
 import { newTimeout, qualified } from '../../api/meta/status.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
@@ -24,7 +23,7 @@ export class AdmissionChain {
 
   async mutate(request: AdmissionRequest): Promise<void> {
     const reinvocation = new Reinvocation();
-    const own = withFields(request, { reinvocation });
+    const own = { ...request, reinvocation };
     const { mutating } = this.#phasesOf(request.entry);
     do for (const plugin of mutating) if (sees(plugin, request)) await plugin.mutate?.(own);
     while (reinvocation.beginsAgain());

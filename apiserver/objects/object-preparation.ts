@@ -1,5 +1,4 @@
 import { getOwn, setOwn } from '../../api/meta/clone.ts';
-import { withFields } from '../../base/with-fields.ts';
 import { randomUUID } from 'node:crypto';
 import { rfc3339 } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
@@ -50,7 +49,7 @@ export function settleNamespace(entry: Pick<ResourceEntry, 'info'>, object: Kube
   if (metadata.namespace && metadata.namespace !== namespace) {
     throw newBadRequest('the namespace of the provided object does not match the namespace sent on the request');
   }
-  object.metadata = withFields(metadata, { namespace });
+  object.metadata = { ...metadata, namespace };
 }
 
 const valueAt = (object: KubeObject, path: string): unknown =>
@@ -63,7 +62,7 @@ const hasGeneration = ({ generationOf, generationFeature }: ResourceEntry, featu
 export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: WriteContext): void {
   const metadata = object.metadata ?? {};
   const { deletionTimestamp: _, deletionGracePeriodSeconds: __, selfLink: ___, ...kept } = metadata;
-  object.metadata = withFields(kept, { uid: randomUUID(), creationTimestamp: rfc3339(asked.nowMs) });
+  object.metadata = { ...kept, uid: randomUUID(), creationTimestamp: rfc3339(asked.nowMs) };
   delete object.metadata.resourceVersion;
   if (!hasGeneration(entry, asked.features) || entry.firstGeneration === 0) delete object.metadata.generation;
   else object.metadata.generation = 1;
@@ -247,7 +246,7 @@ export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeO
   entry.custom?.kind.prune(whole); // admission may have added unknown fields
   const normal: KubeObject = entry.custom?.kind.normalized(whole) ?? builtInForm(entry, whole, old);
   const { kind, apiVersion, metadata, ...rest } = normal;
-  const managed = managedFields?.length ? withFields(metadata, { managedFields }) : metadata;
+  const managed = managedFields?.length ? { ...metadata, managedFields } : metadata;
   return { kind, apiVersion, metadata: managed, ...rest };
 }
 

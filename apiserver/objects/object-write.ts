@@ -1,4 +1,3 @@
-import { withFields } from '../../base/with-fields.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { User } from '../../api/meta/user.ts';
@@ -75,7 +74,7 @@ type Operation = Pick<AdmissionRequest, 'operation' | 'object' | 'old'> &
 /** Returns the write's options as an object of the given kind, such as CreateOptions. */
 function optionsOf({ options }: ObjectWrite, kind: OptionsKind): KubeObject {
   const type = { kind, apiVersion: 'meta.k8s.io/v1' };
-  return withFields(type, { ...options, ...type });
+  return { ...type, ...options, ...type }; // the type comes first in the JSON, and replaces that of `options`
 }
 
 /** Returns the admission request for a write. `options` is undefined for a CONNECT operation, such as exec. */

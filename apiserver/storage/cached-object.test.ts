@@ -111,7 +111,7 @@ void t.test('objects whose parsed form would not fit into the heap can all be re
     let rows = 0;
     for (const { object } of all) rows += await new Promise((resolve) => setImmediate(resolve, object.rows.length));
     console.log(rows / all.length);`;
-  const flags = ['--max-old-space-size=128', '--max-semi-space-size=1', '--import=tsx', '--input-type=module'];
+  const flags = ['--max-old-space-size=128', '--max-semi-space-size=1', '--input-type=module'];
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--eval', script]);
   t.match(stdout, '10000');
 });

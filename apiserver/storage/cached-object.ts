@@ -1,4 +1,3 @@
-import { withFields } from '../../base/with-fields.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { heapHasRoomFor } from '../../base/system/heap-room.ts';
 import { parseObject } from '../../api/codec/body.ts';
@@ -118,7 +117,7 @@ export class CachedObject {
     object: KubeObject,
     value?: Uint8Array,
   ): CachedObject {
-    const metadata = withFields(object.metadata, { resourceVersion: String(kv.modRevision) });
+    const metadata = { ...object.metadata, resourceVersion: String(kv.modRevision) };
     const written = new CachedObject(kv.key, { ...object, metadata }, kv.modRevision, kv.lease);
     written.#bareJson = value && readStored(value, kv.modRevision)?.bareJson;
     return written;
@@ -126,7 +125,7 @@ export class CachedObject {
 
   /** Wraps an already decoded object, and takes its key, revision and lease from `kv`. */
   static of(kv: KeyValue, object: KubeObject): CachedObject {
-    object.metadata = withFields(object.metadata, { resourceVersion: String(kv.modRevision) });
+    object.metadata = { ...object.metadata, resourceVersion: String(kv.modRevision) };
     return new CachedObject(kv.key, object, kv.modRevision, kv.lease, kv.value.length, kv.form);
   }
 

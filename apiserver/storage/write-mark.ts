@@ -1,4 +1,4 @@
-import zlib from 'node:zlib';
+import { crc32 } from 'node:zlib';
 import { systemRandom } from '../../base/random.ts';
 
 const lineFeed = 0x0a;
@@ -24,9 +24,6 @@ function readBits(value: Uint8Array, at: number): number | undefined {
   return number >>> 0;
 }
 
-/** Undefined on Node.js 21 to 22.1, which have no crc32. Readers then trust no mark, and parse every value. */
-const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
-
 /**
  * Encodes JSON for the store, and appends a mark of spaces and tabs, which JSON parsers ignore. The mark encodes 32
  * random bits and a checksum. The random bits distinguish this write from others with the same content. The checksum
@@ -38,7 +35,7 @@ export function withMark(json: string): Uint8Array {
   const value = Buffer.from(json + placeholder);
   const end = value.length - markBytes;
   writeBits(value, end + 1, systemRandom.below(2 ** bits));
-  writeBits(value, end + 1 + bits, checksumOf(value.subarray(0, end)) ?? 0);
+  writeBits(value, end + 1 + bits, crc32(value.subarray(0, end)));
   return value;
 }
 
@@ -46,7 +43,7 @@ export function withMark(json: string): Uint8Array {
 export function markedJsonBytes(value: Uint8Array): number | undefined {
   const end = value.length - markBytes;
   if (end < 0 || value[end] !== lineFeed || readBits(value, end + 1) === undefined) return undefined;
-  return readBits(value, end + 1 + bits) === checksumOf(value.subarray(0, end)) ? end : undefined;
+  return readBits(value, end + 1 + bits) === crc32(value.subarray(0, end)) ? end : undefined;
 }
 
 /** The protobuf tag of a fixed64 field with number 15. Kubernetes' envelope message does not use that number. */

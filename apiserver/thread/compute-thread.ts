@@ -1,6 +1,5 @@
 /** Runs long computations on a worker thread, so that the event loop stays responsive. */
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 
 /** An idle thread ends after this time, which frees its memory. */
@@ -65,12 +64,9 @@ export class ComputeThread<Input, Output> {
 
   #start(): Worker {
     const { bundle, source } = this.#options;
-    const worker =
-      source === undefined
-        ? new Worker(join(__dirname, bundle))
-        : new Worker(`require('tsx/cjs'); require(${JSON.stringify(fileURLToPath(source))})`, { eval: true });
+    const worker = new Worker(source ?? join(__dirname, bundle));
     worker.on('message', (answer: Answer<Output>) => this.#answered(worker, answer));
-    worker.on('error', (error) => this.#ended(worker, new ThreadEnded(error.message, { cause: error })));
+    worker.on('error', (error: Error) => this.#ended(worker, new ThreadEnded(error.message, { cause: error })));
     worker.on('exit', () => this.#ended(worker, new ThreadEnded('the thread has ended')));
     return worker;
   }

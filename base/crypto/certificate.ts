@@ -7,8 +7,6 @@ import { memoizedByObject } from '../memoized.ts';
 import type { KeyPair } from './key-pair.ts';
 import { serialNumber } from './serial-number.ts';
 
-x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
-
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 /** Certificates are backdated, because clocks may differ a little. */
 const backdateMs = 5 * 60_000;

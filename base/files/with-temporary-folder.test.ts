@@ -23,7 +23,7 @@ for (const [name, { before = '', inside, end }] of Object.entries(cases)) {
     const parent = t.testdir();
     const script = `import { withTemporaryFolder } from ${module}; ${before}
       await withTemporaryFolder(${JSON.stringify(join(parent, 'a-'))}, async () => { ${inside} });`;
-    const { status, signal } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script]);
+    const { status, signal } = spawnSync(process.execPath, ['--input-type=module', '-e', script]);
     t.strictSame([signal ?? status, readdirSync(parent)], [end, []]);
   });
 }

@@ -15,7 +15,7 @@ console.log(paused.pid, String(execSync('sleep 600 >/dev/null 2>&1 & echo $!')).
 ${end}`;
 
 async function childrenAfter(end: string): Promise<number[]> {
-  const parent = spawn(process.execPath, ['--import', 'tsx', '-e', programOf(end)], { stdio: 'pipe' });
+  const parent = spawn(process.execPath, ['-e', programOf(end)], { stdio: 'pipe' });
   const [[printed]] = await Promise.all([once(parent.stdout, 'data'), once(parent, 'exit')]);
   return String(printed).split(' ').map(Number);
 }
@@ -37,7 +37,7 @@ void t.test('killDescendantsOnExit() warns and continues if its guard cannot sta
 const { killDescendantsOnExit } = require(${JSON.stringify(new URL('kill-descendants.ts', import.meta.url).pathname)});
 try { for (;;) require('node:fs').openSync('/dev/null'); } catch {}
 killDescendantsOnExit(2).release();`;
-  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '--import', 'tsx', '-e', program];
+  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, '-e', program];
   const { status, stderr } = spawnSync('sh', limited, { encoding: 'utf8' });
   t.match(stderr, /its processes will keep running: spawn \/bin\/sh EMFILE/);
   t.equal(status, 0);

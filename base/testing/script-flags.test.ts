@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
 
-const run = (command: string) =>
-  spawnSync(process.execPath, ['--import', 'tsx', ...command.split(' ')], { encoding: 'utf8' });
+const run = (command: string) => spawnSync(process.execPath, command.split(' '), { encoding: 'utf8' });
 
 void t.test('--help prints the comment at the top of a script, and its flags', (t) => {
   t.match(run('e2e/conformance/start.ts --help'), {

@@ -3,7 +3,7 @@
  * Each benchmark lists its flags at the top of its file. The benchmarks used by `npm run figures` also take `--out
  * FILE`, which saves the results of every round.
  */
-import { refuseUsage } from '../../base/testing/script-flags.mjs';
+import { refuseUsage } from '../../base/testing/script-flags.ts';
 import { measurements } from './figures/measurements.ts';
 
 const benchmarks: Readonly<Record<string, string>> = {

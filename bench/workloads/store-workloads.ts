@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { repeat } from '../load/generate.ts';
@@ -69,7 +69,7 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
 export async function warmGenerator(): Promise<void> {
   // with a small heap, large responses make the generator spend more CPU time on GC than the store uses in total
   growHeapFast();
-  const server = createServer().on('stream', (stream) => {
+  const server = createServer().on('stream', (stream: ServerHttp2Stream) => {
     stream.on('error', () => {}).resume();
     stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 })).end(Buffer.alloc(5));

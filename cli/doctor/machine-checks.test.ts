@@ -1,12 +1,6 @@
 import t from 'tap';
-import { checkKubectlVersion, checkMemory, checkNativeModules, checkNode, checkProxy } from './machine-checks.ts';
+import { checkKubectlVersion, checkMemory, checkNativeModules, checkProxy } from './machine-checks.ts';
 import { checkLoopback } from '../../cluster/plan/start/loopback.ts';
-
-void t.test('checkNode requires 20.18.1 or later', (t) => {
-  const states = ['18.20.0', '20.9.0', '20.18.0', '20.18.1', '20.19.0', '22.0.0'].map((v) => checkNode(v).state);
-  t.strictSame(states, ['fault', 'fault', 'fault', 'ok', 'ok', 'ok']);
-  t.end();
-});
 
 void t.test('checkNativeModules explains how to build a module that does not load', async (t) => {
   t.hasStrict(await checkNativeModules(), { state: 'ok' });

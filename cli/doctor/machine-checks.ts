@@ -5,19 +5,10 @@ import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { fault, faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
+import { faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 
-/** The oldest Node.js version that the HTTP client library supports. */
-const oldestNode = [20, 18, 1] as const;
-
-export function checkNode(version = process.versions.node): Finding {
-  const parts = version.split('.').map(Number);
-  const index = oldestNode.findIndex((wanted, i) => wanted !== parts[i]);
-  const isOld = index >= 0 && (parts[index] ?? 0) < (oldestNode[index] ?? 0);
-  if (!isOld) return ok('node', `Node.js ${version}`);
-  const text = `Node.js ${version} (${process.execPath}) is older than ${oldestNode.join('.')}`;
-  return fault('node', text, 'Install a current one from https://nodejs.org');
-}
+/** Never finds a fault, because bin/kuorum.cjs refuses an old Node.js. */
+export const checkNode = (): Finding => ok('node', `Node.js ${process.versions.node}`);
 
 const loaders: Readonly<Record<string, () => Promise<unknown>>> = {
   'classic-level': () => import('classic-level'),

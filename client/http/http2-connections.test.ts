@@ -19,7 +19,7 @@ async function start(test: Test, streamsMax: number, onStream: OnStream) {
   const server: Http2SecureServer = createSecureServer({ ...tls, settings: { maxConcurrentStreams: streamsMax } });
   const sessions: ServerHttp2Session[] = [];
   server.on('session', (session) => sessions.push(session));
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     onStream(stream, headers[':path'] ?? '', headers);
   });

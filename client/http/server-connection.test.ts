@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createSecureServer, type ServerHttp2Session } from 'node:http2';
+import { createSecureServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import t, { type Test } from 'tap';
@@ -20,7 +20,7 @@ async function start(test: Test) {
   const sessions: ServerHttp2Session[] = [];
   const writers: (() => void)[] = [];
   server.on('session', (session) => sessions.push(session));
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {}).respond({ ':status': 200 }, { endStream: headers[':path'] !== '/watch' });
     writers.push(() => stream.write('event'));
   });

@@ -17,9 +17,13 @@ const idleOptions: RemoteMachineOptions = {
   onChange: () => {},
 };
 
+// the types of Node.js lack this form of `Duplex.from`
+const socketOf = (readable: PassThrough, writable: PassThrough) =>
+  Duplex.from({ readable, writable } as never).on('error', () => {});
+
 async function connectedRemote(t: Test, onChange: (trouble: string | undefined) => void = () => {}) {
   const arriving = new PassThrough();
-  const socket = Duplex.from({ readable: arriving, writable: new PassThrough().resume() }).on('error', () => {});
+  const socket = socketOf(arriving, new PassThrough().resume());
   const remote = new RemoteMachine({
     ...idleOptions,
     onChange,
@@ -63,7 +67,7 @@ void t.test(
   async (t) => {
     const socketAt = (remoteAddress: string) => {
       const arriving = new PassThrough();
-      const duplex = Duplex.from({ readable: arriving, writable: new PassThrough().resume() }).on('error', () => {});
+      const duplex = socketOf(arriving, new PassThrough().resume());
       const socket = Object.assign(duplex, { remoteAddress, localAddress: 'here', setKeepAlive: () => duplex });
       return { socket: socket as unknown as TLSSocket, arriving };
     };
@@ -110,7 +114,7 @@ void t.test(
 
 void t.test('a new channel gets the news that changed during its handshake', async (t) => {
   const sent = new PassThrough();
-  const socket = Duplex.from({ readable: new PassThrough(), writable: sent }).on('error', () => {});
+  const socket = socketOf(new PassThrough(), sent);
   let table = 'old';
   const remote = new RemoteMachine({
     ...idleOptions,

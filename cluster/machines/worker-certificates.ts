@@ -61,7 +61,7 @@ export async function renewWorkerCertificates(
   }));
   const certificates = await ask({ service: 'sign', wishes, clockMs: machineTimeMs(systemClock) });
   for (const [i, { name, privateKey }] of pairs.entries()) {
-    const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
     await writePair(layout.pkiDir, name, { key, cert: certificates[i] ?? '' }, true);
   }
   return names;

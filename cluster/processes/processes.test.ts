@@ -34,10 +34,9 @@ writeSync(1, JSON.stringify({
 
 void t.test('a running process does not count as ended while no file descriptor is free', { skip }, async (t) => {
   const { dataDir } = saveState({ ...parseClusterConfig('replicas: 3', 'c'), dataDir: t.testdir() });
-  const node = [process.execPath, '--import', 'tsx', '-e', starved, dataDir];
+  const node = [process.execPath, '-e', starved, dataDir];
   const { stdout, stderr } = spawnSync('sh', ['-c', 'ulimit -n 256; exec "$@"', 'sh', ...node], {
     cwd: fileURLToPath(new URL('.', import.meta.url)),
-    env: { ...process.env, TSX_DISABLE_CACHE: '1' }, // writing the cache would free descriptors later
     encoding: 'utf8',
   });
   t.not(stdout, '', stderr);

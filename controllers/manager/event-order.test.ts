@@ -314,7 +314,7 @@ const newKeys = () => webcrypto.subtle.generateKey(signingAlgorithm, true, ['sig
 
 void t.test('a service account drops a deleted token Secret, also after a conflict', async (t) => {
   const { privateKey } = await newKeys();
-  const serviceAccountKey = String(KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }));
+  const serviceAccountKey = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' });
   const { show, pass, written, informers, refusals } = start(t, (context) =>
     serviceAccountTokenController({ ...context, settings: { ...defaultSettings, serviceAccountKey } }),
   );

@@ -102,7 +102,7 @@ void t.test('an owner of a kind that is not served yet does not count as deleted
 
 void t.test('a token is not deleted while its new service account is missing from the cache', async (test) => {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const serviceAccountKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const serviceAccountKey = privateKey.export({ type: 'pkcs8', format: 'pem' });
   const { store, create, freeze } = await start(test, 'serviceaccount-token-controller', { serviceAccountKey });
   create(serviceAccounts, { metadata: { name: 'robot' } });
   await freeze('/api/v1/serviceaccounts');

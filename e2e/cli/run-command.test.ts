@@ -199,7 +199,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     await t.rejects(client.request('GET', '/api/v1/namespaces/default/pods/web/log?previous=true'), {
       message: /the recording has no log of this container/,
     });
-    const { versions } = (await client.request('GET', '/apis/example.com')) as { versions: unknown };
+    const { versions } = await client.request<{ versions: unknown }>('GET', '/apis/example.com');
     t.strictSame(
       versions,
       [{ groupVersion: 'example.com/v1', version: 'v1' }],

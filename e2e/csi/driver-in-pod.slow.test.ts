@@ -40,7 +40,7 @@ const driverPod = {
         name: 'c',
         image,
         command: ['busybox', 'chroot', '/machine', 'sh', '-c', 'cd "$0" && exec "$@"', root],
-        args: [process.execPath, '--import', 'tsx', source, `/var/lib/kubelet/plugins/${driver}`, '$(NODE)'],
+        args: [process.execPath, source, `/var/lib/kubelet/plugins/${driver}`, '$(NODE)'],
         env: [
           { name: 'PATH', value: '/usr/sbin:/usr/bin:/sbin:/bin' },
           { name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },

@@ -180,8 +180,8 @@ void t.test(
     const authority = await TestCa.make('CN=clients');
     const server = await authority.tlsFor('member');
     const jwt = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    const pub = file('jwt.pub', jwt.publicKey.export({ type: 'spki', format: 'pem' }) as string);
-    const priv = file('jwt.key', jwt.privateKey.export({ type: 'pkcs8', format: 'pem' }) as string);
+    const pub = file('jwt.pub', jwt.publicKey.export({ type: 'spki', format: 'pem' }));
+    const priv = file('jwt.key', jwt.privateKey.export({ type: 'pkcs8', format: 'pem' }));
     const ca = file('ca.crt', authority.cert);
     const { urls, stop } = await startEtcd({
       program: 'kuorum',

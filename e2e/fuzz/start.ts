@@ -3,7 +3,7 @@
  * Rounds alternate between API requests and streams (broken exec, attach and port-forward connections). To run just one
  * of the two, pass `--only requests` or `--only streams`.
  */
-import { refuseUsage, scriptFlags } from '../../base/testing/script-flags.mjs';
+import { refuseUsage, scriptFlags } from '../../base/testing/script-flags.ts';
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { FuzzSession, type Failure } from './session.ts';

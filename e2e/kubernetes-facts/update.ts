@@ -4,7 +4,7 @@
  * kube-apiserver of the same minor release.
  *
  *     KUBERNETES_RELEASE=1.37.2 KUORUM_PEERS=/tmp/peers npm run peers -- kube-apiserver
- *     KUORUM_PEERS=/tmp/peers npx tsx e2e/kubernetes-facts/update.ts 1.37.2
+ *     KUORUM_PEERS=/tmp/peers node e2e/kubernetes-facts/update.ts 1.37.2
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ function writeList(name: string, items: readonly unknown[]): void {
 
 const release = process.argv[2] ?? '';
 const [, minor] = /^1\.(\d+)\.\d+$/.exec(release) ?? [];
-if (minor === undefined) throw new Error('name a release: npx tsx e2e/kubernetes-facts/update.ts 1.37.2');
+if (minor === undefined) throw new Error('name a release: node e2e/kubernetes-facts/update.ts 1.37.2');
 
 const version = execFileSync(findPeer('kube-apiserver') ?? 'kube-apiserver', ['--version'], { encoding: 'utf8' });
 if (!version.includes(` v1.${minor}.`)) throw new Error(`needs a kube-apiserver of 1.${minor}, not ${version.trim()}`);
@@ -74,5 +74,5 @@ await withRealServer(readApi, {
   features: ['GenericWorkload'],
 });
 for (const generator of ['generate-api', 'generate-bootstrap-policy']) {
-  execFileSync(process.execPath, ['--import', 'tsx', `tools/${generator}.ts`], { stdio: 'inherit' });
+  execFileSync(process.execPath, [`tools/${generator}.ts`], { stdio: 'inherit' });
 }

@@ -22,7 +22,7 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string): Promise<string[]> }> = {
   'Node.js': {
     needs: [],
-    prepare: async () => [process.execPath, '--import', import.meta.resolve('tsx'), here('mixed-calls/calls.ts')],
+    prepare: async () => [process.execPath, here('mixed-calls/calls.ts')],
   },
   Python: {
     needs: ['python3'],

@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';

@@ -2,7 +2,7 @@
  * Runs conformance tests on two machines with one node each. Each machine is simulated by Linux namespaces on this
  * host. Needs root. The options are those of `npm run conformance`:
  *
- *     npx tsx e2e/machines/conformance.ts --all --focus sig-network --lanes 4 --out FILE
+ *     node e2e/machines/conformance.ts --all --focus sig-network --lanes 4 --out FILE
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

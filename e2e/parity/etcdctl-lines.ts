@@ -174,17 +174,15 @@ export function withoutIds(output: string): string {
     ids.set(id, name);
     return name;
   };
-  return (
-    output
-      .split('\n')
-      .filter((text) => !text.startsWith('{"level":'))
-      .join('\n')
-      .trimEnd()
-      .replaceAll(/\b127\.0\.0\.1:\d+/g, '<endpoint>')
-      .replaceAll(/("raft_term":|"RaftTerm" : )\d+/g, '$1<term>')
-      // in a member list, the id starts the line, and may be shorter because it has no leading zeros
-      .replaceAll(/\b\d{15,20}\b|\b[0-9a-f]{15,16}\b|^[0-9a-f]+(?=, (un)?started, )/gm, (id) => named(id))
-  );
+  return output
+    .split('\n')
+    .filter((text) => !text.startsWith('{"level":'))
+    .join('\n')
+    .trimEnd()
+    .replaceAll(/\b127\.0\.0\.1:\d+/g, '<endpoint>')
+    .replaceAll(/("raft_term":|"RaftTerm" : )\d+/g, '$1<term>')
+    // in a member list, the id starts the line, and may be shorter because it has no leading zeros
+    .replaceAll(/\b\d{15,20}\b|\b[0-9a-f]{15,16}\b|^[0-9a-f]+(?=, (un)?started, )/gm, (id) => named(id));
 }
 
 /** True for commands that print protobuf. That output cannot be compared, because its headers contain ids. */

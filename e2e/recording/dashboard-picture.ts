@@ -1,5 +1,5 @@
 /**
- * Takes the screenshot for the dashboard's guide: `npx tsx e2e/recording/dashboard-picture.ts`.
+ * Takes the screenshot for the dashboard's guide: `node e2e/recording/dashboard-picture.ts`.
  * It writes docs/pictures/dashboard.png, which shows a sample shop application with problems.
  */
 import { chromium } from 'playwright-core';

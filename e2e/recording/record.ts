@@ -1,5 +1,5 @@
 /**
- * `npx tsx e2e/recording/record.ts`: runs the tutorial's first commands on a real cluster, and saves the terminal
+ * `node e2e/recording/record.ts`: runs the tutorial's first commands on a real cluster, and saves the terminal
  * session as docs/pictures/session.svg.
  */
 import { spawn } from 'node:child_process';

@@ -20,7 +20,7 @@ void t.test('terminalSvg scrolls as soon as the screen is full', (t) => {
 });
 
 void t.test(
-  'docs/pictures/session.svg shows the start of the tutorial (`npx tsx e2e/recording/record.ts` generates the file)',
+  'docs/pictures/session.svg shows the start of the tutorial (`node e2e/recording/record.ts` generates the file)',
   (t) => {
     const svg = readFileSync('docs/pictures/session.svg', 'utf8');
     const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);

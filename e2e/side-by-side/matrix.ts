@@ -1,10 +1,10 @@
 /**
- * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: the store, the API server and the controllers can each
+ * `node e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: the store, the API server and the controllers can each
  * come from Kuorum or from upstream. This script runs the same user actions on all eight combinations, and prints
  * whether each reaches the same state as Kubernetes. Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it
  * tests the four combinations of kubelet and Service proxy instead.
  */
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { makers } from '../testing/maker.ts';

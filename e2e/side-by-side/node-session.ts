@@ -1,5 +1,5 @@
 /**
- * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: tests the nodes of a new cluster with kubectl. Each argument
+ * `node e2e/side-by-side/node-session.ts KUBELET PROXY`: tests the nodes of a new cluster with kubectl. Each argument
  * chooses the implementation of that component: `kuorum` or `kubernetes`.
  */
 import { mkdtemp, rm } from 'node:fs/promises';

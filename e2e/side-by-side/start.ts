@@ -3,7 +3,7 @@
  * Kuorum cluster and on a Kubernetes cluster, to compare their controllers and schedulers. Prints where the resulting
  * states differ. Needs `npm run peers -- kubernetes`.
  */
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { print } from '../../base/print.ts';
 import { compareControllers } from './compare.ts';
 

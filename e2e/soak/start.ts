@@ -3,7 +3,7 @@
  * It exits with 1 if the workload fails, or if memory, descriptors, mounts, processes, disk or metric series still grow
  * in the second half of the run.
  */
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';

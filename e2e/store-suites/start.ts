@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';

@@ -8,7 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { longTimeoutsYaml } from '../testing/machine-session.ts';

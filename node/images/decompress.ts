@@ -1,10 +1,6 @@
-import { PassThrough, Readable, pipeline, type Transform } from 'node:stream';
-import { text } from 'node:stream/consumers';
-import * as zlib from 'node:zlib';
-import { Decompress } from 'fzstd';
-import { systemClock } from '../../base/clock.ts';
+import { PassThrough, pipeline, type Readable, type Transform } from 'node:stream';
+import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { ImageError } from './image-error.ts';
-import { ZstdFrames } from './zstd-frames.ts';
 
 /** Chunks are large, because on a busy machine each chunk must wait for a free CPU. */
 const chunkSize = 1024 * 1024;
@@ -27,44 +23,9 @@ function compressionOf(start: Buffer): Compression {
   return magic === 0xfd2fb528 || (magic & 0xfffffff0) >>> 0 === 0x184d2a50 ? 'zstd' : 'none';
 }
 
-/** Node.js has zstd from 22.15 on. */
-const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { chunkSize: number }) => Transform };
-
-/** A zstd frame whose content is the single byte `a`. */
-const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
-
-/**
- * True if Node.js's zstd decompresses more than one frame. Some versions stop after the first, but a `zstd:chunked`
- * layer has a frame for each file.
- */
-export async function tryTwoFrames(): Promise<boolean> {
-  const stream = createZstdDecompress?.({ chunkSize }).end(Buffer.concat([shortFrame, shortFrame]));
-  return stream !== undefined && (await text(stream).catch(() => '')) === 'aa';
-}
-let readsAllFrames: Promise<boolean> | undefined;
-
-async function* zstdInJavaScript(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const frames = new ZstdFrames();
-  let out: Buffer[] = [];
-  const decompress = new Decompress((data) => void out.push(Buffer.from(data.buffer, data.byteOffset, data.length)));
-  for await (const chunk of source) {
-    for (const piece of frames.pieces(chunk)) {
-      decompress.push(piece);
-      yield* out.filter(({ length }) => length > 0);
-      out = [];
-      // yield to the event loop between chunks
-      await new Promise<void>((resolve) => systemClock.soon(resolve));
-    }
-  }
-  frames.end();
-  // fzstd holds back a short last frame until it knows that the input has ended
-  decompress.push(Buffer.alloc(0), true);
-  yield* out.filter(({ length }) => length > 0);
-}
-
 function decompressorFor(compression: Compression): Transform {
-  if (compression === 'gzip') return zlib.createGunzip({ chunkSize });
-  return (compression === 'zstd' ? createZstdDecompress?.({ chunkSize }) : undefined) ?? new PassThrough();
+  if (compression === 'gzip') return createGunzip({ chunkSize });
+  return compression === 'zstd' ? createZstdDecompress({ chunkSize }) : new PassThrough();
 }
 
 async function* chained(first: readonly Buffer[], rest: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
@@ -86,12 +47,8 @@ export async function decompressed(source: Readable): Promise<Readable> {
     first.push(next.value);
     length += next.value.length;
   }
-  const compression = compressionOf(Buffer.concat(first));
-  const all = chained(first, chunks);
-  if (compression === 'zstd' && !(await (readsAllFrames ??= tryTwoFrames())))
-    return Readable.from(zstdInJavaScript(all));
-  const out = decompressorFor(compression);
-  pipeline(all, out, (error) => {
+  const out = decompressorFor(compressionOf(Buffer.concat(first)));
+  pipeline(chained(first, chunks), out, (error) => {
     if (error && !out.destroyed) out.destroy(error);
   });
   return out;
@@ -100,6 +57,6 @@ export async function decompressed(source: Readable): Promise<Readable> {
 /** Converts an error caused by damaged data to one that users understand. */
 export function asDecompressionError(error: unknown): unknown {
   const { code, message } = error as { code?: unknown; message: string };
-  const isOfData = typeof code === 'number' || (typeof code === 'string' && /^(Z_|ZSTD_)/.test(code));
+  const isOfData = typeof code === 'string' && /^(Z_|ZSTD_)/.test(code);
   return isOfData ? new ImageError('invalid', `damaged compressed data: ${message}`, { cause: error }) : error;
 }

@@ -37,7 +37,7 @@ void t.test(
     registry.putImage('small', makeImage([['base'], ['pulled']]));
     const names = ['dense', 'small'].map((tag) => `${registry.host}/app:${tag}`);
     const program = fileURLToPath(new URL('testing/load-image.ts', import.meta.url));
-    const load = [process.execPath, '--import', 'tsx', program, '/mnt/store', ...paths, ...names];
+    const load = [process.execPath, program, '/mnt/store', ...paths, ...names];
     const { stdout } = await run('unshare', [...namespaces, 'sh', '-c', `${mount} && exec "$@"`, 'sh', ...load]);
     t.strictSame(stdout.trim().split('\n'), [
       'no-space 0 0 0',

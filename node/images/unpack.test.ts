@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
-import { decompressed, tryTwoFrames } from './decompress.ts';
+import { decompressed } from './decompress.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { hardLinkTo, symlinkTo, tarOf } from './testing/archives.ts';
 import { unpackLayer, type UnpackedLayer } from './unpack.ts';
@@ -95,13 +95,12 @@ void t.test(
     const bomb = Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 7 << 3]), runs]);
     const source = await decompressed(Readable.from([bomb]));
     const first = (await source[Symbol.asyncIterator]().next()).value as Buffer;
-    t.equal(first.length / 1024, (await tryTwoFrames()) ? 1024 : 128, "a chunk of Node's zstd, or a block of fzstd");
-    const aheadMax = source.readableObjectMode ? source.readableHighWaterMark : first.length;
-    t.ok(source.readableLength <= aheadMax, 'decompression does not run ahead of the reader');
+    t.equal(first.length / 1024, 1024);
+    t.ok(source.readableLength <= first.length, 'decompression does not run ahead of the reader');
     source.destroy();
     // a frame that demands a decompression window of 1 TB
     const greedy = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 30 << 3, 1, 0, 0, ...Buffer.alloc(30)]);
-    await t.rejects(unpack(greedy, await folderIn(root, 'greedy')), { code: /too-large|invalid/ });
+    await t.rejects(unpack(greedy, await folderIn(root, 'greedy')), { code: /^invalid$/ });
   },
 );
 

@@ -20,7 +20,7 @@ const skip =
 void t.test('a pod reaches external addresses, and an API server reaches the pod', { skip }, async (t) => {
   const run = mkdtempSync(join(tmpdir(), 'kuorum-router-'));
   t.teardown(() => rmSync(run, { recursive: true, force: true }));
-  const PLACES = [process.execPath, '--import', 'tsx', here('places.ts')].join(' ');
+  const PLACES = [process.execPath, here('places.ts')].join(' ');
   const { stdout, stderr } = await promisify(execFile)('unshare', [...namespaces, 'sh', here('networks.sh')], {
     env: { ...process.env, RUN: run, PLACES },
   });

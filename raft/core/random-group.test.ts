@@ -1,7 +1,7 @@
 import t from 'tap';
 import { randomGroupNames, runRandomGroup } from './testing/random-group.ts';
 
-// To repeat one seed: KUORUM_SEED=17 node --import tsx raft/core/random-group.test.ts
+// To repeat one seed: KUORUM_SEED=17 node raft/core/random-group.test.ts
 const onlySeed = process.env['KUORUM_SEED'];
 const seedsPerCase = Number(process.env['KUORUM_SEEDS'] ?? 15);
 

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { Scenario } from './testing/scenario.ts';
 
-// KUORUM_REWRITE=1 node --import tsx raft/core/scenarios.test.ts writes the actual output into the files; review the
+// KUORUM_REWRITE=1 node raft/core/scenarios.test.ts writes the actual output into the files; review the
 // diff.
 const rewrite = process.env['KUORUM_REWRITE'] === '1';
 const folder = new URL('../testdata/', import.meta.url);

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format } from 'oxfmt';
 import { maybeReadJson } from '../../base/files/read-json.ts';
-import { scriptFlags } from '../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { print } from '../../base/print.ts';
 import { allBugs } from './all-bugs.ts';
 import { defaultMaxSeeds, type Bug, type Simulation } from './bug.ts';

@@ -40,7 +40,7 @@ export async function makeTestBuild(bug: Bug | undefined, simulation: Simulation
     outfile,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     packages: 'external',
     sourcemap: 'inline',

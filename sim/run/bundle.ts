@@ -16,7 +16,7 @@ export async function bundleSim(output = simBundle): Promise<string> {
     outfile: temporary,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'cjs',
     // not bundled, because it looks for its native code in its own folder
     external: ['classic-level'],

@@ -158,7 +158,7 @@ void t.test(
     t.equal(here[0], here[1]);
     t.not(here[0], here[2]);
     const script = fileURLToPath(new URL('./testing/hash-of-run.ts', import.meta.url));
-    const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', script, '11']);
+    const { stdout } = await promisify(execFile)(process.execPath, [script, '11']);
     t.equal(stdout.trim(), here[0]);
   },
 );

@@ -34,8 +34,7 @@ const errorOf = ({ code, details }: StatusObject): GrpcError =>
 
 async function connect(url: string, tls: ClientTls | undefined) {
   const loaded = await import('@grpc/grpc-js');
-  // grpc-js is a CommonJS module. Under tsx, the import has only the named exports; in a bundle with several chunks, it
-  // has only the default export
+  // grpc-js is a CommonJS module. In a bundle with several chunks, the import has only the default export
   const grpc = 'Client' in (loaded as object) ? loaded : loaded.default;
   const path = unixPathOf(url);
   if (path !== undefined) {

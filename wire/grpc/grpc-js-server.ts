@@ -45,7 +45,7 @@ class GrpcJsContext implements CallContext {
       const abort = new AbortController();
       this.#abort = abort;
       if (this.call.cancelled) abort.abort(cancelledError());
-      else this.call.on('cancelled', () => abort.abort(cancelledError()));
+      else (this.call as NodeJS.EventEmitter).on('cancelled', () => abort.abort(cancelledError()));
     }
     return this.#abort.signal;
   }

@@ -94,7 +94,7 @@ void t.test('a signer that uses v1 issues a certificate for a key in the older f
     const body = { status: { conditions, certificateChain, ...times } };
     return server.admin.request('PATCH', `${path}/r/status`, { body, contentType: 'application/merge-patch+json' });
   };
-  const importKey = (format: 'spki' | 'pkcs8', der: Buffer, use: 'sign' | 'verify') =>
+  const importKey = (format: 'spki' | 'pkcs8', der: Buffer<ArrayBuffer>, use: 'sign' | 'verify') =>
     webcrypto.subtle.importKey(format, der, algorithm, true, [use]);
   const keys = {
     publicKey: await importKey('spki', publicKey.export({ type: 'spki', format: 'der' }), 'verify'),

@@ -13,9 +13,6 @@ const trailerBytes = 8;
 /** chunks below this size are not worth compressing */
 const compressedMin = 4 * 1024;
 
-/** Node.js 20.15 and 22.2 added `crc32`. */
-export const canGzipChunks = typeof crc32 === 'function';
-
 /**
  * Compresses a chunk as a complete gzip member, as kube-apiserver does. The client can then decompress it on arrival,
  * and the server keeps no compressor state between chunks.

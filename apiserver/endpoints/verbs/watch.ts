@@ -8,7 +8,7 @@ import type { CacheEvent } from '../../storage/event-ring.ts';
 import type { WatchCache } from '../../storage/watch-cache.ts';
 import { watchOverWebSocket } from '../../streams/watch-socket.ts';
 import { offeredProtocols } from '../../streams/web-sockets.ts';
-import { canGzipChunks, gzipChunk } from './gzip-chunk.ts';
+import { gzipChunk } from './gzip-chunk.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { listOptions, type ListOptions } from '../request-options.ts';
 import { groupResourceOf, keyOf } from '../../registry/resource-names.ts';
@@ -65,8 +65,7 @@ function begin(
   const start = startOf(request.storage.store.cache, listPrefix(request), options);
   const answer = request.ctx.reply;
   // as in kube-apiserver, compress only watches that begin with the whole list
-  const compresses =
-    socket === undefined && answer.takesGzip === true && canGzipChunks && options.sendInitialEvents === true;
+  const compresses = socket === undefined && answer.takesGzip === true && options.sendInitialEvents === true;
   if (compresses) {
     answer.header('content-encoding', 'gzip');
     answer.header('vary', 'Accept-Encoding');

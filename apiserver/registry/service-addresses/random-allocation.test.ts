@@ -1,4 +1,4 @@
-// To repeat one seed: KUORUM_SEED=17 node --import tsx apiserver/registry/service-addresses/random-allocation.test.ts
+// To repeat one seed: KUORUM_SEED=17 node apiserver/registry/service-addresses/random-allocation.test.ts
 import { deepStrictEqual, ok } from 'node:assert';
 import t from 'tap';
 import { service } from '../../../api/kinds/core/service.ts';

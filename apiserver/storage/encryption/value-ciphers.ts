@@ -1,6 +1,6 @@
 /** Ciphers with kube-apiserver's exact format, so that Kuorum and kube-apiserver can read each other's values. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { xsalsa20poly1305 } from '@noble/ciphers/salsa';
+import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 
 /** `at` is the value's etcd key. Some ciphers authenticate it, so that a value cannot be moved to another etcd key. */
 export interface ValueCipher {

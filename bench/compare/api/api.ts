@@ -6,7 +6,7 @@
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */
 import { setMaxListeners } from 'node:events';
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { measure } from '../../load/measure.ts';

@@ -5,7 +5,7 @@
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import type { ClusterStatus } from '../../../cluster/cluster.ts';

@@ -9,7 +9,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';

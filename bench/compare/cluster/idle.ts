@@ -7,7 +7,7 @@
  * Percentages refer to one core. Wake-ups are measured as voluntary context switches, which occur when a thread goes to
  * sleep.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { componentPids, cpuSeconds, wakeUps } from '../../load/process-usage.ts';

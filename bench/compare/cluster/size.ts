@@ -7,7 +7,7 @@
  * For each simulated node there are six pods and eighteen ConfigMaps.
  * Prints each measurement for both sizes, and the ratio large / small.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';

@@ -8,7 +8,7 @@
  * Prints medians of the rounds.
  * Other load on the machine affects the elapsed time much more than the CPU time.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { placeCluster, type LocalCluster } from '../../../testing/local-cluster.ts';

@@ -10,7 +10,7 @@
  * run would take an hour. They run without that limit unless you pass --limited. The benchmark needs
  * kube-controller-manager and kube-scheduler (npm run peers).
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';

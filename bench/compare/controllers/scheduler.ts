@@ -7,7 +7,7 @@
  * The real one sends only 50 requests per second by default, so it is also measured without that limit. It is skipped
  * if kube-scheduler is not installed.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { ControlPlane } from '../api/control-plane.ts';

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { thisHardware } from '../../report/bench-result.ts';
 import { versionOf } from '../../run/run-bench.ts';

@@ -8,7 +8,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { workloadName } from '../../report/bench-result.ts';

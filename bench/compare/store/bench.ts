@@ -11,7 +11,7 @@
  * `--quick` runs one round of the main workloads with phases of 1.5 s. With `--quick`, the million-key stores get just
  * 100,000 keys, and are measured only if `--only` names them.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { workloadName, type Measurement } from '../../report/bench-result.ts';
 import { realEtcd } from '../api/control-plane.ts';

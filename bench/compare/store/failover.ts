@@ -8,7 +8,7 @@
  * ConfigMaps through the balancer of `kuorum up`. The fault `disk` works only on our store, where it stalls the
  * leader's disk; the result is then the longest gap between two acknowledgements.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
 import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';

@@ -4,7 +4,7 @@
  *
  *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { numbered, repeat } from '../../load/generate.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 import { StoreClient } from '../../targets/store-client.ts';

@@ -5,7 +5,7 @@
  *
  * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk.
  */
-import { scriptFlags } from '../../../base/testing/script-flags.mjs';
+import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { connect, targetOf } from '../../targets/store-target.ts';

@@ -32,7 +32,7 @@ export function startLogExport(layout: Layout, log: Log): Part[] {
   const start = (): void => {
     thread = new Worker(file, { workerData: layout.dataDir });
     ended = new Promise((resolve) => thread.once('exit', resolve));
-    thread.once('error', (error) => log.error({ error: error.stack }, 'the log export failed; restarting it'));
+    thread.once('error', (error: Error) => log.error({ error: error.stack }, 'the log export failed; restarting it'));
     thread.once('exit', () => {
       if (!isStopped) systemClock.after(restartMs, () => isStopped || start());
     });

@@ -22,7 +22,7 @@ await runUntilSignal([{ name: 'part', stop: async () => process.disconnect() }],
 void t.test('a component whose log is on a full disk keeps serving and stops on a signal', { skip }, async (t) => {
   const fd = openSync('/dev/full', 'w');
   const options = { stdio: ['ignore', 'ignore', fd, 'ipc'] as ('ignore' | 'ipc' | number)[] };
-  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', component], options);
+  const child = spawn(process.execPath, ['--input-type=module', '-e', component], options);
   closeSync(fd);
   t.teardown(() => child.kill('SIGKILL'));
   const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(signal ?? code)));

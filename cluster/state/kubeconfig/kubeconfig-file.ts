@@ -21,7 +21,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
  */
 function clientKey(pem: string): string {
   const key = createPrivateKey(pem);
-  return key.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;
+  return key.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }) : pem;
 }
 
 /** Returns a self-contained kubeconfig with the certificate and key called `name` in the PKI folder. */

@@ -8,7 +8,7 @@ import { signCertificate } from './sign-certificate.ts';
 void t.test('OpenSSL finds the issuer of a certificate, whatever key identifier the CA has', async (t) => {
   const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
-  const key = String(KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }));
+  const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
   const request = await x509.Pkcs10CertificateRequestGenerator.create({ name: 'CN=u', keys, signingAlgorithm });
   const usual = await x509.SubjectKeyIdentifierExtension.create(keys.publicKey);
   for (const extensions of [[], [usual], [new x509.SubjectKeyIdentifierExtension('01020304')]]) {

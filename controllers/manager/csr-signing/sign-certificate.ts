@@ -3,8 +3,6 @@ import * as x509 from '@peculiar/x509';
 import { createPrivateKey, webcrypto } from 'node:crypto';
 import { serialNumber } from '../../../base/crypto/serial-number.ts';
 
-x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
-
 /** The certificate and key of the signing CA, as PEM. */
 export interface SigningAuthority {
   readonly cert: string;

@@ -230,7 +230,7 @@ const switching = group('auth, on and off', [
     'any user may read the auth status',
     secured(async (s) => {
       for (const user of ['root', 'u', 'n']) {
-        const status = (await s.session.quietly('Auth/AuthStatus', {}, await s.token(user))) as { enabled: boolean };
+        const status = await s.session.quietly<{ enabled: boolean }>('Auth/AuthStatus', {}, await s.token(user));
         s.session.note(`AuthStatus as ${user} → enabled ${status.enabled}`);
       }
       await s.session.call('Auth/AuthStatus', {}, { token: 'garbage.1' });

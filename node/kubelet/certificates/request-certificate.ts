@@ -37,7 +37,6 @@ const signers = {
 const pollMs = 1000;
 
 async function makeRequest({ nodeName, names = [] }: CertificateNeed): Promise<{ request: string; key: string }> {
-  x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const hosts = names.map((value) => ({ type: isIP(value) ? ('ip' as const) : ('dns' as const), value }));
   const made = await x509.Pkcs10CertificateRequestGenerator.create({

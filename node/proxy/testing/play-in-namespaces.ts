@@ -18,7 +18,7 @@ export const namespacesMissing =
  * the JSON that it prints.
  */
 export async function play(program: string, ...args: readonly string[]): Promise<unknown> {
-  const PLAY = [process.execPath, '--import', 'tsx', here(program), ...args].join(' ');
+  const PLAY = [process.execPath, here(program), ...args].join(' ');
   const { stdout, stderr } = await promisify(execFile)('unshare', [...namespaces, 'sh', here('networks.sh')], {
     env: { ...process.env, PLAY },
   });

@@ -55,7 +55,7 @@ void t.test('a running process keeps its lock, and kill -9 releases it', async (
   const module = new URL('data-dir-lock.ts', import.meta.url).href;
   const script = `const { lockDataDir } = await import(${JSON.stringify(module)});
     await lockDataDir(${JSON.stringify(dir)}); console.log('locked'); setInterval(() => {}, 1000);`;
-  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script]);
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script]);
   t.teardown(() => child.kill('SIGKILL'));
   await new Promise((resolve) => child.stdout.once('data', resolve));
   await t.rejects(lockDataDir(dir), { name: 'DataDirLockedError', pid: child.pid });

@@ -116,7 +116,7 @@ export function decodeMessages(bytes: Uint8Array): Message[] {
   try {
     wire = packr.unpack(bytes);
   } catch (error) {
-    throw new RangeError(`a peer sent data that is not msgpack: ${messageOf(error)}`);
+    throw new RangeError(`a peer sent data that is not msgpack: ${messageOf(error)}`, { cause: error });
   }
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something other than a batch of messages');
   return wire.map(fromWire);

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import t, { type Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
@@ -55,7 +55,7 @@ for (const [text, isRemoved] of [
 ] as const) {
   void t.test(`the denial "${text}" means ${isRemoved ? 'a' : 'no'} removal`, async (t) => {
     const headers = { 'content-type': 'application/grpc', 'grpc-status': '7', 'grpc-message': text };
-    const server = createServer().on('stream', (stream) => {
+    const server = createServer().on('stream', (stream: ServerHttp2Stream) => {
       stream.on('error', () => {}).respond(headers, { endStream: true });
     });
     t.teardown(() => void server.close());

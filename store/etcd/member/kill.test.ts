@@ -17,7 +17,7 @@ class Processes {
     this.#options = options;
   }
   async start(i: number): Promise<void> {
-    const child = fork(program, [JSON.stringify(this.#options[i])], { execArgv: ['--import', 'tsx'] });
+    const child = fork(program, [JSON.stringify(this.#options[i])], { execArgv: [] });
     this.#children[i] = child;
     const ended = once(child, 'exit').then(([code]) => {
       throw new Error(`member ${i} ended with ${code}`);

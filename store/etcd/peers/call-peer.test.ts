@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type Http2Session } from 'node:http2';
+import { createServer, type Http2Session, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
@@ -9,7 +9,7 @@ void t.test('calls to a peer share a connection, which closes only after its las
   const open = new Set<Http2Session>();
   const server = createServer()
     .on('session', (session) => open.add(session.on('close', () => open.delete(session))))
-    .on('stream', (stream) => {
+    .on('stream', (stream: ServerHttp2Stream) => {
       stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).pipe(stream);
     });

@@ -312,7 +312,7 @@ void t.test(
     let connections = 0;
     const waiting: ServerHttp2Stream[] = [];
     server.on('session', () => void connections++);
-    server.on('stream', (stream) => void waiting.push(stream));
+    server.on('stream', (stream: ServerHttp2Stream) => void waiting.push(stream));
     const client = clientOf(t, await listening(t, server));
     const first = client.unary(echo, Buffer.of(1), timeoutMs);
     await eventually('the first call arrives', () => waiting.length === 1);
