@@ -13,7 +13,7 @@ export function throughProxy(
   proxyTo: (host: string, port: number | string) => ConnectProxy | undefined,
   options: buildConnector.BuildOptions,
 ): buildConnector.connector {
-  const connect = buildConnector(options);
+  const connect = buildConnector({ ...options, allowH2: false });
   return (target, callback) => {
     const port = target.port || (target.protocol === 'https:' ? 443 : 80);
     const host = withoutBrackets(target.hostname);
@@ -43,7 +43,8 @@ export class UndiciAgent {
   readonly dispatcher: Agent;
 
   constructor(options: Agent.Options) {
-    this.dispatcher = new Agent({ maxHeaderSize: headerBytesMax, ...options });
+    // callers forward HTTP/1.1 headers and upgrades, which HTTP/2 forbids
+    this.dispatcher = new Agent({ maxHeaderSize: headerBytesMax, allowH2: false, ...options });
   }
 
   request(url: string, options: RequestOptions): Promise<Dispatcher.ResponseData> {

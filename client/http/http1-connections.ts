@@ -10,7 +10,13 @@ import type { ClientConfig } from '../types.ts';
 const requestConnectionsMax = 16;
 const watchConnectionsMax = 256;
 
-const commonOptions = { pipelining: 1, keepAliveTimeout: keepAliveMs, headersTimeout: 0, bodyTimeout: 0 };
+const commonOptions = {
+  pipelining: 1,
+  keepAliveTimeout: keepAliveMs,
+  headersTimeout: 0,
+  bodyTimeout: 0,
+  allowH2: false,
+};
 
 interface Pools {
   /** undefined without TLS */
@@ -66,13 +72,14 @@ export class Http1Connections {
     const connect = {
       timeout: connectTimeoutMs,
       secureContext,
+      allowH2: false,
       ...(tlsServerName !== undefined && expectServerName(tlsServerName)),
       ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
     };
     const pool =
       proxyUrl === undefined
         ? new Pool(this.#origin, { ...commonOptions, connect: buildConnector(connect), connections })
-        : new ProxyAgent({ ...commonOptions, uri: proxyUrl, requestTls: connect, connections });
+        : new ProxyAgent({ ...commonOptions, uri: proxyUrl, proxyTunnel: true, requestTls: connect, connections });
     this.#open.add(pool);
     return pool;
   }

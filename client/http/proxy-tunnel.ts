@@ -11,7 +11,7 @@ export async function proxyTunnel(proxyUrl: string, target: URL, signal: AbortSi
   const path = `${target.hostname}:${target.port || (target.protocol === 'https:' ? 443 : 80)}`;
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
   const headers = { host: path, ...(username !== '' && { 'proxy-authorization': `Basic ${login}` }) };
-  const proxy = new Client(origin);
+  const proxy = new Client(origin, { allowH2: false });
   try {
     const { statusCode, socket } = await proxy.connect({ path, headers, signal });
     if (statusCode === 200) return socket;
