@@ -64,8 +64,7 @@ const series = { 'the clean-up of a CRD': `${definitionsPath}/${definitionName}`
 for (const [title, path] of Object.entries(series)) {
   void t.test(`${title} deletes no more objects after a restore`, async (t) => {
     const store = new MemoryEtcd().client();
-    let resume = (): void => {};
-    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
     let deletes = 0;
     const write: EtcdClient['write'] = async (request) => {
       if (request.operations.some((each) => 'delete' in each && each.delete.key.includes('/crontabs/'))) {

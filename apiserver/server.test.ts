@@ -270,8 +270,7 @@ void t.test('until its store is reachable, the server is not ready and responds 
 
 void t.test('a write that arrives while the caches are being filled waits for them', async (t) => {
   const client = new MemoryEtcd().client();
-  let fill = (): void => {};
-  const mayFill = new Promise<void>((resolve) => (fill = resolve));
+  const { promise: mayFill, resolve: fill } = Promise.withResolvers<void>();
   const range: typeof client.range = async (request) => {
     if (request.key.includes('/validatingwebhookconfigurations/')) await mayFill;
     return client.range(request);

@@ -1,4 +1,3 @@
-import { addToGroup } from '../base/grouped.ts';
 import { noLease, mayBeApplied, type History, type LeaseName, type Operation, type Time } from './history.ts';
 
 /** A lease grant that succeeded, or whose outcome is unknown. */
@@ -33,7 +32,7 @@ export class LeaseTimes {
       if (lease === noLease) continue;
       const ttlSeconds = Math.min(request.ttlSeconds, answered?.ttlSeconds ?? Infinity);
       const endEarliest = unitsPerSecond === undefined ? call : call + ttlSeconds * unitsPerSecond;
-      addToGroup(this.#grants, lease, { lease, operation, endEarliest });
+      this.#grants.getOrInsert(lease, []).push({ lease, operation, endEarliest });
     }
   }
 

@@ -1,4 +1,3 @@
-import { addToGroup } from '../base/grouped.ts';
 import type { Findings } from './report.ts';
 import { noLease, isSerializable, mayBeApplied } from './history.ts';
 import type { History, LeaseName, Operation, Request, Result, StateError } from './history.ts';
@@ -32,7 +31,8 @@ export class Refusals {
     this.#old = new Set(history.initial?.kvs.map(({ lease }) => lease));
     for (const operation of history.operations) {
       const { request, outcome } = operation;
-      if (request.kind === 'lease-revoke' && mayBeApplied(outcome)) addToGroup(this.#revokes, request.lease, operation);
+      if (request.kind === 'lease-revoke' && mayBeApplied(outcome))
+        this.#revokes.getOrInsert(request.lease, []).push(operation);
     }
     this.#sightings = sightings;
   }

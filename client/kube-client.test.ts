@@ -128,8 +128,7 @@ void t.test('parseJsonLines joins lines across chunks, and refuses lines above t
     for (const text of texts) yield Buffer.from(text);
   }
   const read = async (bytesMax: number, ...texts: string[]): Promise<unknown[]> => {
-    const out: unknown[] = [];
-    for await (const value of parseJsonLines<WatchEvent<object>>(chunks(...texts), bytesMax)) out.push(value);
+    const out: unknown[] = await Array.fromAsync(parseJsonLines<WatchEvent<object>>(chunks(...texts), bytesMax));
     return out;
   };
   test.strictSame(

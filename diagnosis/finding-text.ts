@@ -1,4 +1,3 @@
-import { grouped } from '../base/grouped.ts';
 import { counted } from '../base/text/counted.ts';
 import { printable } from '../base/readable-log.ts';
 import { truncated } from '../base/text/truncated.ts';
@@ -84,7 +83,7 @@ function causeKeyOf({ severity, kind, namespace, name, what, why, advice, field,
 
 /** Formats findings for a terminal. `paints` may color their first lines. */
 export function findingTexts(findings: readonly Finding[], nowMs: number, paints?: Paints): string[] {
-  const groups = grouped(findings, causeKeyOf);
+  const groups = Map.groupBy(findings, causeKeyOf);
   return [...groups.values()].flatMap((group) =>
     group.length > alikeMax
       ? group.slice(0, 1).map((first) => findingText(first, group.slice(1), nowMs, paints))

@@ -276,7 +276,7 @@ export async function build({ force = false } = {}) {
   });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   await build({ force: process.argv.includes('--force') }).catch((error) => {
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
     console.error(`Run \`npm ci\` in ${root} first (${error.message})`);

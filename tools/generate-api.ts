@@ -84,8 +84,7 @@ interface Module {
 const modules = new Map<string, Module>();
 for (const [full, fact] of Object.entries(facts)) {
   const [home, name] = moduleOf(full);
-  const module: Module = modules.get(home) ?? { imports: new Map(), body: [] };
-  modules.set(home, module);
+  const module = modules.getOrInsertComputed(home, () => ({ imports: new Map(), body: [] }));
   // core/v1 List is metav1 List under another name
   if (full === 'io.k8s.api.core.v1.List') {
     module.body.push("export type { List } from './meta-v1.ts';");

@@ -66,7 +66,7 @@ export function cyclesOf(graph: Graph): string[][] {
 }
 
 function addEdge(graph: Map<string, Set<string>>, from: string, to: string): void {
-  graph.set(from, (graph.get(from) ?? new Set()).add(to));
+  graph.getOrInsertComputed(from, () => new Set()).add(to);
 }
 
 /** Import cycles between files, including type imports and `import()`. */
@@ -89,8 +89,7 @@ export function folderCycles(imports: readonly Import[]): Map<string, string[][]
     const depth = from.findIndex((part, i) => part !== to[i]);
     if (depth < 0 || depth >= from.length - 1 || depth >= to.length - 1) continue;
     const parent = from.slice(0, depth).join('/');
-    const graph = graphs.get(parent) ?? new Map<string, Set<string>>();
-    graphs.set(parent, graph);
+    const graph = graphs.getOrInsertComputed(parent, () => new Map<string, Set<string>>());
     addEdge(graph, from[depth] ?? '', to[depth] ?? '');
   }
   return new Map([...graphs].map(([parent, graph]) => [parent, cyclesOf(graph)]));

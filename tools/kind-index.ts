@@ -6,7 +6,6 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { resourceFor, type ResourceInfo } from '../api/schema/resources.ts';
-import { addToGroup } from '../base/grouped.ts';
 import { pluralConstantOf, recordPathOf, typesPathOf } from './kind-names.ts';
 
 const folder = 'api/kinds';
@@ -71,7 +70,7 @@ function clientText(records: readonly RecordFile[]): string {
   const constants: string[] = [];
   for (const { info } of records.filter(({ isForClients }) => isForClients)) {
     const { group, version, resource, kind, namespaced } = info;
-    addToGroup(types, typesPathOf(info), kind);
+    types.getOrInsert(typesPathOf(info), []).push(kind);
     constants.push(
       `export const ${pluralConstantOf(kind, resource)}: ResourceRef<${kind}> = {`,
       ...[`group: '${group}'`, `version: '${version}'`, `resource: '${resource}'`].map((field) => `  ${field},`),

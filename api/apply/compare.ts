@@ -1,5 +1,4 @@
 /** Compares two objects and returns the differences as sets of fields (structured-merge-diff, typed/compare.go). */
-import { grouped } from '../../base/grouped.ts';
 import { isObject } from '../../base/json-object.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import type { FieldSet } from './field-set.ts';
@@ -129,7 +128,7 @@ class Walk {
 }
 
 const byElement = (schema: ListSchema, list: readonly unknown[]): Map<PathElement, unknown[]> =>
-  grouped(list, (item) => itemElement(schema, item));
+  Map.groupBy(list, (item) => itemElement(schema, item));
 
 /** Throws ListItemError if a list item cannot be identified, for example because it lacks its keys. */
 export function compareObjects(left: object, right: object, schema: TypedSchema): Comparison {

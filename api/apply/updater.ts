@@ -3,7 +3,6 @@
  * over the fields that it changes. An apply owns the fields of its configuration, and removes fields that it no longer
  * lists, unless another manager owns them.
  */
-import { addToGroup } from '../../base/grouped.ts';
 import { compareObjects, type Comparison } from './compare.ts';
 import { ApplyConflict, conflictsOf } from './conflicts.ts';
 import {
@@ -80,8 +79,7 @@ function takeOver({ versions, before, after, apiVersion, own }: Step, managers: 
   const removed = new Map<ManagerId, FieldSet>();
   for (const [id, { set, apiVersion: version }] of managers) {
     if (id === own) continue;
-    const comparison = comparisons.get(version) ?? compareIn(versions, before, after, version);
-    comparisons.set(version, comparison);
+    const comparison = comparisons.getOrInsertComputed(version, () => compareIn(versions, before, after, version));
     const conflict = intersection(set, comparison.changed);
     if (!isEmptySet(conflict)) conflicts.set(id, { set: conflict, apiVersion: version, applied: false });
     if (!isEmptySet(comparison.removed)) removed.set(id, comparison.removed);
@@ -169,7 +167,7 @@ function prune(pruning: Pruning, merged: Json, last: VersionedSet | undefined): 
 
 function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cutVersion: string): Json {
   const byVersion = new Map<string, FieldSet[]>([[cutVersion, []]]);
-  for (const { set, apiVersion } of managers.values()) addToGroup(byVersion, apiVersion, set);
+  for (const { set, apiVersion } of managers.values()) byVersion.getOrInsert(apiVersion, []).push(set);
   let whole = merged;
   let pruned = cut;
   for (const [version, owned] of byVersion) {

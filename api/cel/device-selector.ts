@@ -2,7 +2,6 @@
  * Compiles and runs the selectors of device requests and device classes: `device.attributes["gpu.example.com"].model ==
  * "a100"`.
  */
-import { addToGroup } from '../../base/grouped.ts';
 import { lookupTable } from '../../base/lookup-table.ts';
 import type { Device, DeviceAttribute } from '../types/resource-v1.ts';
 import { compile, evaluate, refusalText, type Program } from './cel.ts';
@@ -74,7 +73,7 @@ function byDomain<T>(
   for (const [name, value] of Object.entries(named ?? {})) {
     const slash = name.indexOf('/');
     const domain = slash < 0 ? driver : name.slice(0, slash);
-    addToGroup(domains, domain, [name.slice(slash + 1), valueOf(value)]);
+    domains.getOrInsert(domain, []).push([name.slice(slash + 1), valueOf(value)]);
   }
   return new Domains(EntryMap.of([...domains].map(([domain, entries]) => [domain, EntryMap.of(entries)] as const)));
 }

@@ -48,7 +48,7 @@ function readValue(json: JsonCursor, duplicates: Map<object, Set<string>>, depth
     const key = scalar(json.token()) as string;
     json.take(':');
     const value = readValue(json, duplicates, depth + 1);
-    if (Object.hasOwn(object, key)) duplicates.set(object, (duplicates.get(object) ?? new Set()).add(key));
+    if (Object.hasOwn(object, key)) duplicates.getOrInsertComputed(object, () => new Set()).add(key);
     setOwn(object, key, value);
   }
   return object;

@@ -200,8 +200,7 @@ function mergeList(live: unknown[], patched: unknown[], rule: PatchRule, deletes
   const places = positions(kept, mergeKey);
   for (const item of items) {
     const id = getOwn(item as Json, mergeKey);
-    const at = places.get(id) ?? merged.length;
-    places.set(id, at);
+    const at = places.getOrInsert(id, merged.length);
     merged[at] = at === merged.length ? item : mergeMap(merged[at] as Json, item as Json, rule.node);
   }
   checkMergeKeys(mergeKey, merged);

@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import { semanticEqual } from '../meta/deep-equal.ts';
 import type { Toleration } from '../types/core-v1.ts';
 
@@ -23,7 +22,7 @@ const groupOf = ({ key, operator, value }: Toleration): string =>
 /** Joins the lists and drops tolerations that others cover. Keeps the first of any duplicates. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
   const all = [...first, ...second];
-  const groups = grouped(all.keys(), (i) => groupOf(all[i]!));
+  const groups = Map.groupBy(all.keys(), (i) => groupOf(all[i]!));
   const kept = new Set<number>();
   for (const [i, own] of all.entries()) {
     const hides = (j: number): boolean => (j > i ? !semanticEqual(all[j], own) : kept.has(j)) && covers(all[j]!, own);

@@ -108,7 +108,7 @@ function problem(names: readonly string[], pod: Pod): string {
     const specified = computeUsage(quantityList(requests), quantityList(limits));
     for (const name of names) {
       if (!mustBeSpecified.has(name) || specified.has(name)) continue;
-      missing.set(name, (missing.get(name) ?? new Set()).add(container.name));
+      missing.getOrInsertComputed(name, () => new Set()).add(container.name);
     }
   }
   const parts = [...missing.keys()]

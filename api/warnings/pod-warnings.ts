@@ -1,5 +1,4 @@
 /** Returns warnings about valid pods and pod templates. */
-import { addToGroup } from '../../base/grouped.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { isDns1123Label } from '../meta/names.ts';
 import { appArmorAnnotation, appArmorOfAnnotation } from '../pods/app-armor.ts';
@@ -161,7 +160,7 @@ function portPairWarnings(ports: readonly PlacedPort[]): string[] {
       warnings.push(`${at}: ${portPairWarning(port, other)} port definition with ${where}`);
       if (warnings.length === checkWarningsMax) return warnings;
     }
-    for (const slot of noted) addToGroup(slots, slot, i);
+    for (const slot of noted) slots.getOrInsert(slot, []).push(i);
   }
   return warnings;
 }

@@ -179,8 +179,7 @@ export class PolicyVariables extends CelObject {
   get(field: string): CelValue | undefined {
     const expression = this.#expressions.get(field);
     if (expression === undefined) return undefined;
-    const known = this.#known.get(field) ?? this.#compute(field, expression);
-    this.#known.set(field, known);
+    const known = this.#known.getOrInsertComputed(field, () => this.#compute(field, expression));
     if ('error' in known) throw known.error;
     return known.value;
   }

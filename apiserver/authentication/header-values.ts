@@ -1,4 +1,3 @@
-import { addToGroup } from '../../base/grouped.ts';
 import { memoizedByObject } from '../../base/memoized.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
@@ -13,7 +12,7 @@ function decoded(value: string): string {
 const linesByName = memoizedByObject((rawHeaders: readonly string[]) => {
   const lines = new Map<string, string[]>();
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
-    addToGroup(lines, (rawHeaders[i] ?? '').toLowerCase(), rawHeaders[i + 1] ?? '');
+    lines.getOrInsert((rawHeaders[i] ?? '').toLowerCase(), []).push(rawHeaders[i + 1] ?? '');
   }
   return lines;
 });

@@ -20,8 +20,8 @@ class Uses {
   readonly #nodes = new Map<string, Map<string, number>>();
 
   add(id: string, node: string): void {
-    const countsByNode = this.#nodes.get(id) ?? new Map<string, number>();
-    this.#nodes.set(id, countsByNode.set(node, (countsByNode.get(node) ?? 0) + 1));
+    const countsByNode = this.#nodes.getOrInsertComputed(id, () => new Map<string, number>());
+    countsByNode.set(node, (countsByNode.get(node) ?? 0) + 1);
   }
 
   remove(id: string, node: string): void {
@@ -112,7 +112,7 @@ export class NodeGraph {
     const secrets = secretsOf(volume);
     this.#volumes.set(name, { claim: idOf('claim', claim.namespace ?? '', claim.name ?? ''), secrets });
     for (const secret of secrets) {
-      this.#volumesBySecret.set(secret, (this.#volumesBySecret.get(secret) ?? new Set()).add(name));
+      this.#volumesBySecret.getOrInsertComputed(secret, () => new Set()).add(name);
     }
   }
 

@@ -76,12 +76,7 @@ class StoredPolicy implements PolicyReader {
 
   #list(resource: string, kind: string, namespace?: string): Promise<readonly unknown[]> {
     const key = `${resource}/${namespace ?? ''}`;
-    let list = this.#lists.get(key);
-    if (list === undefined) {
-      list = this.#read(resource, kind, namespace);
-      this.#lists.set(key, list);
-    }
-    return list;
+    return this.#lists.getOrInsertComputed(key, () => this.#read(resource, kind, namespace));
   }
 }
 

@@ -38,7 +38,7 @@ export const kubernetesService = (clusterIp: string, targetPort: number): KubeOb
 /** Groups the addresses by port, and sorts ports and addresses. Servers on one machine differ only in their ports. */
 function byPort(servers: readonly ServerAddress[]): [port: number, hosts: string[]][] {
   const hosts = new Map<number, Set<string>>();
-  for (const { host, port } of servers) hosts.set(port, (hosts.get(port) ?? new Set()).add(host));
+  for (const { host, port } of servers) hosts.getOrInsertComputed(port, () => new Set()).add(host);
   return [...hosts].sort(([a], [b]) => a - b).map(([port, set]) => [port, [...set].sort()]);
 }
 

@@ -242,8 +242,7 @@ void t.test('custom resources', async (t) => {
 
   await t.test('a server responds 503, not 404, until it has loaded the definitions', async (t) => {
     const client = etcd.client();
-    let open = (): void => {};
-    const opened = new Promise<void>((resolve) => (open = resolve));
+    const { promise: opened, resolve: open } = Promise.withResolvers<void>();
     const etcdClient: EtcdClient = {
       ...client,
       range: async (request) => {

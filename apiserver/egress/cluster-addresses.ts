@@ -78,7 +78,7 @@ export class ClusterAddresses {
   setPod(pod: Pod, previous?: Pod): void {
     if (previous !== undefined) this.removePod(previous);
     for (const address of addressesOf(pod)) {
-      this.#pods.set(address, (this.#pods.get(address) ?? new Map<string, Pod>()).set(podName(pod), pod));
+      this.#pods.getOrInsertComputed(address, () => new Map()).set(podName(pod), pod);
     }
   }
 

@@ -5,7 +5,6 @@ import { lease as leaseKind } from '../../api/kinds/coordination/lease.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Lease } from '../../api/types/coordination-v1.ts';
-import { grouped } from '../../base/grouped.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { Storage } from '../storage/storage.ts';
@@ -25,7 +24,7 @@ export interface ElectorOptions {
 
 /** `kube-system/kube-scheduler` → the candidates for this Lease */
 const byLease = (candidates: readonly Candidate[]): Map<string, Candidate[]> =>
-  grouped(candidates, ({ metadata, spec }) => `${metadata?.namespace}/${spec.leaseName}`);
+  Map.groupBy(candidates, ({ metadata, spec }) => `${metadata?.namespace}/${spec.leaseName}`);
 
 /**
  * Elects the leaders of programs that take part in coordinated leader election. Every API server runs an elector.

@@ -109,11 +109,7 @@ export class FlowController {
     for (const [i, configuration] of configured.entries()) {
       const name = configuration.metadata?.name ?? '';
       names.add(name);
-      let level = this.#levels.get(name);
-      if (level === undefined) {
-        level = new PriorityLevel(configuration, clock);
-        this.#levels.set(name, level);
-      }
+      const level = this.#levels.getOrInsertComputed(name, () => new PriorityLevel(configuration, clock));
       level.reconfigure(configuration, limits[i] ?? { nominal: 0, min: 0, max: 0 });
     }
     // Forget deleted levels. Queued requests still refer to their level, which keeps serving them.

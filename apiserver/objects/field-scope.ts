@@ -87,17 +87,8 @@ function makeScope(entry: ResourceEntry, subresource: string): FieldScope {
 const scopes = new WeakMap<ResourceEntry, Map<string, FieldScope>>();
 
 export function fieldScopeOf(entry: ResourceEntry, subresource: string): FieldScope {
-  let known = scopes.get(entry);
-  if (known === undefined) {
-    known = new Map();
-    scopes.set(entry, known);
-  }
-  let scope = known.get(subresource);
-  if (scope === undefined) {
-    scope = makeScope(entry, subresource);
-    known.set(subresource, scope);
-  }
-  return scope;
+  const known = scopes.getOrInsertComputed(entry, () => new Map());
+  return known.getOrInsertComputed(subresource, () => makeScope(entry, subresource));
 }
 
 /** Returns the field scope of a kind that has no resource of its own, such as Scale. */

@@ -44,8 +44,7 @@ export class Reinvocation {
   }
 
   mayRunAgain(plugin: string, key: string): void {
-    const invoked = this.#invoked.get(plugin) ?? new Set();
-    this.#invoked.set(plugin, invoked.add(key));
+    this.#invoked.getOrInsertComputed(plugin, () => new Set()).add(key);
   }
 
   #require(plugin: string): void {

@@ -60,9 +60,7 @@ export class Storages {
   of(entry: ResourceEntry): Storage {
     if (entry.custom !== undefined) {
       const { identity, codec } = entry.custom;
-      const custom = this.#byCodec.get(codec) ?? this.#customOf(entry, identity, codec);
-      this.#byCodec.set(codec, custom);
-      return custom;
+      return this.#byCodec.getOrInsertComputed(codec, () => this.#customOf(entry, identity, codec));
     }
     const storage = this.#byPath.get(entry.storage);
     if (storage === undefined) throw new Error(`no storage for ${entry.storage}`);

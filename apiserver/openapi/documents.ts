@@ -4,7 +4,6 @@ import { type GroupVersionKind, typeOf } from '../../api/schema/schema.ts';
 import { contentHash } from '../../base/crypto/content-hash.ts';
 import { serverVersion } from '../discovery/version.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
-import { grouped } from '../../base/grouped.ts';
 import type { DocumentV2, DocumentV3 } from './openapi-types.ts';
 import { resourcePaths } from './operations.ts';
 import { SchemaBuilder } from './schemas.ts';
@@ -29,7 +28,7 @@ const documentPath = (group: string, version: string): string =>
 
 /** Groups resources by the path of their group version, in the order of discovery. */
 export const byGroupVersion = (served: Served): Map<string, ResourceInfo[]> =>
-  grouped(served, ({ group, version }) => documentPath(group, version));
+  Map.groupBy(served, ({ group, version }) => documentPath(group, version));
 
 /** Returns a resource's input to the document hash. A CRD's schema can be long, so its cached hash is used instead. */
 const factsOf = ({ custom, ...info }: ResourceInfo): unknown =>

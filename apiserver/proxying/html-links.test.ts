@@ -28,8 +28,7 @@ async function through(page: Buffer, isZipped: boolean): Promise<Buffer> {
   const body = (async function* () {
     for (let at = 0; at < page.length; at += 65_536) yield page.subarray(at, at + 65_536);
   })();
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of rewritePage(body, isZipped, behind)) chunks.push(chunk);
+  const chunks: Uint8Array[] = await Array.fromAsync(rewritePage(body, isZipped, behind));
   return Buffer.concat(chunks);
 }
 

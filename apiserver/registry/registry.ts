@@ -1,7 +1,6 @@
 /** The built-in resources, from the definitions in api/kinds. */
 import { allKinds as kinds } from '../../api/kinds/all-kinds.ts';
 import { unstableResources, resources, type ResourceInfo } from '../../api/schema/resources.ts';
-import { grouped } from '../../base/grouped.ts';
 import { isStoredVersion, type ResourceEntry } from './resource-entry.ts';
 
 /** All resources whose objects are stored. That excludes reviews such as TokenReview. */
@@ -10,7 +9,7 @@ export const entries: readonly ResourceEntry[] = kinds.filter(({ stored }) => st
 const keyOf = ({ group, version, resource }: ResourceInfo): string => `${group}/${version}/${resource}`;
 
 /** Maps a resource name to its entries. In each list, the entries for storage versions come last. */
-const byName = grouped(
+const byName = Map.groupBy(
   entries.toSorted((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b))),
   ({ info }) => info.resource,
 );

@@ -15,8 +15,8 @@ export class CacheSubscribers {
 
   /** Returns a function that removes the subscriber. */
   add(subscriber: CacheSubscriber, key: string | undefined): () => void {
-    const group = this.#byKey.get(key) ?? new Set();
-    this.#byKey.set(key, group.add(subscriber));
+    const group = this.#byKey.getOrInsertComputed(key, () => new Set());
+    group.add(subscriber);
     return () => {
       group.delete(subscriber);
       if (group.size === 0 && this.#byKey.get(key) === group) this.#byKey.delete(key);

@@ -14,8 +14,7 @@ interface Lookup {
 }
 
 function lookupOf(key: string, cached: Lookup['cached']): Lookup {
-  let settle: Lookup['settle'] = () => {};
-  const answer = new Promise<Latest>((resolve) => (settle = resolve));
+  const { promise: answer, resolve: settle } = Promise.withResolvers<Latest>();
   return { key, cached, answer, settle };
 }
 

@@ -86,9 +86,7 @@ export class WorkloadLoads {
   }
 
   #readyBelow(uid: string, namespace: string): Promise<readonly number[]> {
-    const known = this.#ready.get(uid) ?? this.#findReady(uid, namespace);
-    this.#ready.set(uid, known);
-    return known;
+    return this.#ready.getOrInsertComputed(uid, () => this.#findReady(uid, namespace));
   }
 
   async #findReady(uid: string, namespace: string): Promise<readonly number[]> {
@@ -105,9 +103,7 @@ export class WorkloadLoads {
     const reference = controllerOf(object);
     if (reference === undefined || owners === 0) return Promise.resolve(undefined);
     const key = `${reference.uid}/${owners}`;
-    const known = this.#loads.get(key) ?? this.#read(reference, namespace, owners - 1);
-    this.#loads.set(key, known);
-    return known;
+    return this.#loads.getOrInsertComputed(key, () => this.#read(reference, namespace, owners - 1));
   }
 
   async #read(

@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import { numberText, sideName, workloadName, type BenchResult, type Measurement } from './bench-result.ts';
 import type { Figure } from './rounds.ts';
@@ -35,13 +34,13 @@ const charts: readonly (readonly [title: string, figure: Figure])[] = [
 
 /** Draws a bar and a min-max line per measurement. When targets are compared, each workload has its own scale. */
 function barChart(all: readonly Measurement[], [title, figure]: (typeof charts)[number]): string {
-  const hasSides = grouped(all, sideName).size > 1;
+  const hasSides = Map.groupBy(all, sideName).size > 1;
   const shown = (hasSides && figure === 'p99Ms' ? atFixedRate(all) : all).filter((one) => one[figure] !== undefined);
   if (shown.length === 0) return '';
   const rangeOf = (one: Measurement) => one.spread?.[figure] ?? { min: one[figure]!, max: one[figure]! };
   const parts: string[] = [];
   let y = 8;
-  for (const [name, group] of grouped(shown, workloadName)) {
+  for (const [name, group] of Map.groupBy(shown, workloadName)) {
     const most = Math.max(...(hasSides ? group : shown).map((one) => rangeOf(one).max));
     const lengthOf = (value: number): number => Math.max(1, Math.round((value / most || 0) * barWidthMax));
     parts.push(`<text x="${left - 8}" y="${y + 12}" text-anchor="end">${escapeText(name)}</text>`);
@@ -90,7 +89,7 @@ export function htmlReport(result: BenchResult): string {
     '<h1>kuorum bench</h1>',
     `<p class="dim">${escapeText(`${result.startedAt}, ${result.machine}, kuorum ${result.version}: ${result.command}`)}</p>`,
     ...warningsOf(result).map((warning) => `<p class="bad">${escapeText(warning)}</p>`),
-    ...[...grouped(result.measurements, apiName)].flatMap(([api, all]) => [
+    ...[...Map.groupBy(result.measurements, apiName)].flatMap(([api, all]) => [
       `<h2>${api}</h2>`,
       ...charts.map((chart) => barChart(all, chart)),
     ]),

@@ -1,5 +1,4 @@
 /** The content of a report, for both the terminal and the HTML page. */
-import { grouped } from '../../base/grouped.ts';
 import { numberText, sideName, workloadName, type BenchResult, type Measurement, type Side } from './bench-result.ts';
 import { isTie, type Figure } from './rounds.ts';
 
@@ -54,9 +53,9 @@ function ratioText(ours: Measurement | undefined, theirs: Measurement | undefine
 
 /** Compares one metric, with one column per side. Each etcd column is followed by the ratio Kuorum / etcd. */
 function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
-  const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
+  const sides = [...Map.groupBy(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];
-  const rows = [...grouped(measurements, rowName)].map(([name, all]) => {
+  const rows = [...Map.groupBy(measurements, rowName)].map(([name, all]) => {
     const at = (target: string, replicas?: number): Measurement | undefined =>
       all.find((one) => one.target === target && one.replicas === replicas);
     const cells = sides.flatMap(({ target, replicas }) => [
@@ -77,8 +76,8 @@ export const atFixedRate = (all: readonly Measurement[]): Measurement[] =>
   all.filter(({ latencyAtPerSecond }) => latencyAtPerSecond !== undefined);
 
 export const tablesOf = ({ measurements }: BenchResult): Table[] =>
-  [...grouped(measurements, apiName)].flatMap(([api, all]) => [
-    ...[...grouped(all, titleOf)].map(([title, some]) => figuresTable(title, some)),
+  [...Map.groupBy(measurements, apiName)].flatMap(([api, all]) => [
+    ...[...Map.groupBy(all, titleOf)].map(([title, some]) => figuresTable(title, some)),
     ...comparisonTable(`${api}: calls/s`, all, 'perSecond'),
     ...comparisonTable(`${api}: p99 ms at equal rates`, atFixedRate(all), 'p99Ms'),
   ]);

@@ -88,8 +88,7 @@ export class Sampler {
 
   #note(name: string, role: Role, term: number): void {
     const nowMs = this.#nowMs();
-    let spans = this.spans.get(name);
-    if (spans === undefined) this.spans.set(name, (spans = []));
+    const spans = this.spans.getOrInsert(name, []);
     const last = spans.at(-1);
     if (last !== undefined) last.toMs = nowMs;
     if (last?.role !== role || last.term !== term) spans.push({ fromMs: nowMs, toMs: nowMs, role, term });

@@ -40,8 +40,8 @@ const onLinks =
     const links = which(injection);
     const delayMs = delayMsOf(injection.scheduled.strength);
     const fault = { links, mode, delayMs };
-    const active = activeFaults.get(network) ?? new Set<LinkFault>();
-    activeFaults.set(network, active.add(fault));
+    const active = activeFaults.getOrInsertComputed(network, () => new Set<LinkFault>());
+    active.add(fault);
     updateLinks(network, links, active);
     return {
       detail: delayMs > 0 ? `${mode} ${delayMs} ms` : mode,

@@ -3,7 +3,6 @@ import { controllerOf } from '../../client/types.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { addToGroup } from '../../base/grouped.ts';
 import { counted } from '../../base/text/counted.ts';
 
 /** If a pod tolerates an unreachable node for longer than this, a node fault does not wait for the pod's eviction. */
@@ -58,7 +57,7 @@ export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[
   for (const pod of notMoved) {
     const early = `the fault ended before the eviction, which takes about ${Math.round(graceMs / 1000) + tolerationSecondsOf(pod)} s`;
     const reason = obstacleOf(pod) ?? (staying.includes(pod) ? early : 'no replacement became ready on another node');
-    addToGroup(namesByReason, reason, pod.metadata?.name ?? '');
+    namesByReason.getOrInsert(reason, []).push(pod.metadata?.name ?? '');
   }
   const stayed = [...namesByReason].map(([reason, names]) => {
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : '';

@@ -1,5 +1,4 @@
 import { partitionPoint } from '../../base/partition-point.ts';
-import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { Violation } from '../../check/index.ts';
 import { Sightings } from '../../check/sightings.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '../load/kube-history.ts';
@@ -19,7 +18,7 @@ const indexed = (writes: readonly KubeWrite[]): ObjectWrites => ({
 
 function writesByObject(writes: readonly KubeWrite[]): Map<string, ObjectWrites> {
   const sorted = writes.toSorted((a, b) => a.number - b.number);
-  const objects = grouped(sorted, ({ object }) => object);
+  const objects = Map.groupBy(sorted, ({ object }) => object);
   return new Map([...objects].map(([object, own]) => [object, indexed(own)]));
 }
 
@@ -54,7 +53,7 @@ function checkReads({ reads, writes, watches }: KubeHistory): Violation[] {
   const acknowledged = writes.filter(({ outcome }) => outcome === 'ok');
   const answers = [...acknowledged, ...reads, ...watches.flatMap(({ events }) => events)];
   const versions = sightingsOf(answers, 'resourceVersion');
-  const byObject = grouped(answers, ({ object }) => object);
+  const byObject = Map.groupBy(answers, ({ object }) => object);
   const numbers = new Map([...byObject].map(([object, own]) => [object, sightingsOf(own, 'number')]));
   const found: Violation[] = [];
   const none = indexed([]);
@@ -116,7 +115,7 @@ function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, ObjectWr
     const { resourceVersion: version, object } = event;
     if (version <= last) yield `got ${event.type} ${object} with version ${version} after version ${last}`;
     last = Math.max(last, version);
-    addToGroup(byObject, object, event);
+    byObject.getOrInsert(object, []).push(event);
   }
   for (const [object, writes] of objects) yield* objectProblems(log, byObject.get(object) ?? [], writes);
 }
@@ -128,7 +127,7 @@ function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, ObjectWr
 function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: ObjectWrites): Generator<string> {
   const inGap = (version: number): boolean => log.gaps.some(([from, to]) => version > from && version <= to);
   const eventsByWrite = new Map<number, KubeEvent[]>();
-  for (const event of events) if (event.type !== 'DELETED') addToGroup(eventsByWrite, event.number, event);
+  for (const event of events) if (event.type !== 'DELETED') eventsByWrite.getOrInsert(event.number, []).push(event);
   for (const { object, number, kind, outcome, resourceVersion = 0 } of writes.byNumber.values()) {
     const told = eventsByWrite.get(number) ?? [];
     if (kind === 'delete' || outcome === 'refused') {

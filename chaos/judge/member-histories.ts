@@ -3,7 +3,6 @@ import type { Event, MemberState, RevisionRecord } from '../../check/history.ts'
 import type { Violation } from '../../check/index.ts';
 import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
-import { grouped } from '../../base/grouped.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from '../load/draw-request.ts';
@@ -96,7 +95,7 @@ export async function checkMemberHistories(
     if (expected.length === 0) break;
     const client = new StoreClient(cluster.layout, replica);
     try {
-      const revisions = grouped(await historyOf(client, from, last), ({ kv }) => kv.modRevision);
+      const revisions = Map.groupBy(await historyOf(client, from, last), ({ kv }) => kv.modRevision);
       const known = new Set(expected.map(({ revision }) => revision));
       for (const { revision, events } of expected) {
         const difference = eventsDifference(events, revisions.get(revision) ?? []);

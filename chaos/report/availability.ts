@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Done } from '../load/activity.ts';
 
@@ -124,7 +123,7 @@ export function outagesByFault(faults: readonly FaultRecord[], done: readonly Do
     const cause = causeOf(gap, faults);
     longestOf.set(cause, Math.max(longestOf.get(cause) ?? 0, lengthOf(gap)));
   }
-  return [...grouped(faults, ({ fault }) => fault)]
+  return [...Map.groupBy(faults, ({ fault }) => fault)]
     .map(([fault, records]) => {
       const sorted = records.map((record) => longestOf.get(record) ?? 0).sort((a, b) => a - b);
       return {

@@ -138,8 +138,7 @@ export class Search {
     );
     const beganMs = systemClock.monotonicMs();
     const confirmations: Promise<void>[] = [];
-    let fail: (error: unknown) => void = () => {};
-    const failed = new Promise<never>((_, reject) => (fail = reject));
+    const { promise: failed, reject: fail } = Promise.withResolvers<never>();
     const work = async (): Promise<void> => {
       while (this.#waiting.size > 0 && !this.#isOver) {
         await this.#takeTurn((confirmation) => confirmations.push(confirmation.catch(fail)));
@@ -240,9 +239,7 @@ export class Search {
       this.#clean.push(clean);
       this.#reference = referenceOf(this.#clean, ignored);
     };
-    const running = this.#observations.get(step) ?? run();
-    this.#observations.set(step, running);
-    return running;
+    return this.#observations.getOrInsertComputed(step, run);
   }
 
   /** Adds the case to the finding that has the same symptom. If there is none, reports a new finding. */

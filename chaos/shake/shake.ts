@@ -63,9 +63,8 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
   let search: Search | undefined;
   let warnings: string[] = [];
   let isOver = false;
-  let endOnTime = (): void => {};
   let cancelTimer: (() => void) | undefined;
-  const timeIsOver = new Promise<void>((resolve) => (endOnTime = resolve));
+  const { promise: timeIsOver, resolve: endOnTime } = Promise.withResolvers<void>();
 
   const searchWith = async ({ run, others }: Testbeds, { timing }: SearchSettings): Promise<void> => {
     const clean = (): Promise<Run> => run({ timing, ignored });

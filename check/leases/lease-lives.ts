@@ -23,9 +23,7 @@ interface Life {
 function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> {
   const lives = new Map<LeaseName, Life>();
   const lifeOf = (lease: LeaseName): Life => {
-    const life = lives.get(lease) ?? { grants: 0, revokedFrom: Infinity };
-    lives.set(lease, life);
-    return life;
+    return lives.getOrInsert(lease, { grants: 0, revokedFrom: Infinity });
   };
   for (const operation of operations) {
     const { request, outcome, call } = operation;

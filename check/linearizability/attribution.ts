@@ -1,4 +1,3 @@
-import { addToGroup } from '../../base/grouped.ts';
 import { describeEvents, describeOperation } from '../describe.ts';
 import { eventsDifference } from '../difference.ts';
 import { evaluate, type View } from '../evaluate.ts';
@@ -119,7 +118,7 @@ class CandidateIndex {
       const candidate: Candidate = { operation, earliest };
       const keys = writtenKeys(request);
       if (keys === undefined) this.#anyKey.push(candidate);
-      else for (const key of new Set(keys)) addToGroup(this.#byKey, key, candidate);
+      else for (const key of new Set(keys)) this.#byKey.getOrInsert(key, []).push(candidate);
     }
   }
 

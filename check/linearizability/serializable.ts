@@ -1,4 +1,3 @@
-import { addToGroup } from '../../base/grouped.ts';
 import type { Claims } from './by-revision.ts';
 import { resultDifference } from '../difference.ts';
 import { evaluate } from '../evaluate.ts';
@@ -24,7 +23,7 @@ export function checkSerializable(
     if (outcome.status !== 'ok') continue;
     const text = problemOf(timeline, operation, claims);
     if (text !== undefined) findings.addAbout('Serializable', text, operation);
-    if (session !== undefined) addToGroup(sessions, `${member ?? ''}/${session}`, operation);
+    if (session !== undefined) sessions.getOrInsert(`${member ?? ''}/${session}`, []).push(operation);
   }
   for (const list of sessions.values()) checkSession(list, findings);
 }

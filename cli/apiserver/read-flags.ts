@@ -1,4 +1,3 @@
-import { addToGroup } from '../../base/grouped.ts';
 import { UserError } from '../../base/user-error.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { FlagValues, type Flag, type FlagValue } from '../flags/flags.ts';
@@ -77,7 +76,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): Pick<Apis
   for (const { name, text } of flags) {
     const foreign = others.get(name);
     if (foreign !== undefined) acceptForeignFlag(foreign, name, text, notices);
-    if (ownFlags.has(name)) addToGroup(texts, name, text);
+    if (ownFlags.has(name)) texts.getOrInsert(name, []).push(text);
   }
   const values = new Map<string, FlagValue>();
   for (const flag of apiserverFlags) {

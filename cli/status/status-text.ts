@@ -1,6 +1,5 @@
 import { alarmsIn } from '../../client/store-alarms.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
-import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
@@ -81,7 +80,7 @@ function stopLines(status: ClusterStatus): string[] {
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
   if (stopped.length === 0 || status.isRemoved) return [];
-  const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
+  const byReason = Map.groupBy(stopped, ({ stopReason }) => stopReason ?? '');
   // skip replicas that need a repair: `damageLines` prints the advice for them
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
   const needsRecovery = replicas.some(({ damage }) => /^kuorum (recover|restore)/.test(damage?.repair ?? ''));

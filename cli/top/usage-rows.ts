@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import { sumOf, type UsageHistory, type UsageSeries, type UsageValues } from '../../client/usage/usage-history.ts';
 
 /** The resource usage of a node or a pod. Values are ordered oldest first; null where nothing was measured. */
@@ -26,7 +25,7 @@ const isPresent = ({ cpuCores }: UsageRow, periodSeconds: number): boolean =>
 
 function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[] {
   const wanted = series.filter(({ pod }) => (pod === '') === (of === 'nodes'));
-  const byKey = grouped(wanted, ({ node, namespace, pod }) => (of === 'nodes' ? node : `${namespace}/${pod}`));
+  const byKey = Map.groupBy(wanted, ({ node, namespace, pod }) => (of === 'nodes' ? node : `${namespace}/${pod}`));
   return [...byKey.values()].map((own) => ({
     namespace: own[0]?.namespace ?? '',
     name: (of === 'nodes' ? own[0]?.node : own[0]?.pod) ?? '',

@@ -184,8 +184,6 @@ export class FakeStore {
   }
 
   #of(ref: ResourceRef): Map<string, KubeObject> {
-    const objects = this.#objects.get(ref) ?? new Map<string, KubeObject>();
-    this.#objects.set(ref, objects);
-    return objects;
+    return this.#objects.getOrInsertComputed(ref, () => new Map<string, KubeObject>());
   }
 }

@@ -107,9 +107,10 @@ export class Mirror {
 
   #poolOf(machine: Machine): StreamPool {
     const dial = (): Promise<Socket> => this.#link.open(machine, { service: 'mirror' });
-    const pool = this.#pools.get(machine.key) ?? new StreamPool(dial, (error) => this.#link.logFault(machine, error));
-    this.#pools.set(machine.key, pool);
-    return pool;
+    return this.#pools.getOrInsertComputed(
+      machine.key,
+      () => new StreamPool(dial, (error) => this.#link.logFault(machine, error)),
+    );
   }
 
   async #listen(machine: Machine, { name, at, isOfStore }: Mirrored): Promise<() => void> {

@@ -17,8 +17,7 @@ void t.test('a sync that began before a restore deletes no restored object', asy
   const { key, value } = (await store.range({ key: '/registry/namespaces/team' })).kvs[0]!;
 
   // the namespace controller pauses in discovery, after it has read the deleted namespace
-  let resume = (): void => {};
-  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
   let isPaused = false;
   let isFinished = false;
   const scoped = (signal: AbortSignal): KubeClient => {

@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.ts';
 import { NodePods } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
@@ -41,7 +40,7 @@ export class PodFilter {
       .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
       .filter(({ state }) => state !== undefined);
     this.general = this.#generalRefusal();
-    this.#expected = grouped(expected, ({ node }) => node);
+    this.#expected = Map.groupBy(expected, ({ node }) => node);
   }
 
   /** Returns the node with the hypothetical changes to its pods. */

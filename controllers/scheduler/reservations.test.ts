@@ -139,8 +139,7 @@ void t.test('a device is free again if its claim is allocated and deallocated wh
 for (const provisioner of ['example.com/disks', 'kubernetes.io/no-provisioner']) {
   void t.test(`pods that share an unbound claim of ${provisioner} get one volume without a failure`, async (t) => {
     const placed: string[] = [];
-    let permit = (): void => {};
-    const permitted = new Promise<void>((resolve) => (permit = resolve));
+    const { promise: permitted, resolve: permit } = Promise.withResolvers<void>();
     const hold = { permit: () => permitted };
     const { server, get } = await scheduledCluster(t, ['n1', 'n2'], {
       reservePlugins: [{ name: 'Hold', reserve: (_, { name }) => (placed.push(name), hold) }],

@@ -164,9 +164,7 @@ export class SchedulingQueue {
     for (const missed of this.#missed.values()) if (missed.length <= missedEventsMax) missed.push(event);
     const answers = new Map<QueueingHint, boolean>();
     const helps = (wakenBy: QueueingHint): boolean => {
-      const answer = answers.get(wakenBy) ?? wakenBy(event);
-      answers.set(wakenBy, answer);
-      return answer;
+      return answers.getOrInsertComputed(wakenBy, () => wakenBy(event));
     };
     for (const entry of this.#entries.values()) {
       if (entry.place === 'unschedulable' && (entry.wakenBy === undefined || helps(entry.wakenBy))) {

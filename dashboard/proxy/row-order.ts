@@ -25,9 +25,7 @@ function cellKey(text: string): number | string {
 
 const nameKeys = new WeakMap<TableRow, string>();
 function nameKeyOf(row: TableRow): string {
-  const known = nameKeys.get(row) ?? orderKey(`${row.namespace}\0${row.name}`);
-  nameKeys.set(row, known);
-  return known;
+  return nameKeys.getOrInsertComputed(row, () => orderKey(`${row.namespace}\0${row.name}`));
 }
 
 /** `app=web`, `!beta` and `tier in (a, b)` are label selectors; other strings are words to look for. */

@@ -1,4 +1,3 @@
-import { addToGroup, grouped } from '../../base/grouped.ts';
 import { unknownId, type Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
 import { levelRanks } from './state-words.ts';
@@ -46,7 +45,13 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
     .sort((a, b) => Number(isSymptom(a)) - Number(isSymptom(b)) || rankOf(a) - rankOf(b));
   const explainers = new Map(faults.toReversed().map((broken) => [broken.cause.explains, broken]));
   const within = new Map<string, Broken[]>();
-  for (const broken of faults) for (const { uid } of [broken.link, ...broken.owners]) addToGroup(within, uid, broken);
+  for (const broken of faults) {
+    // this runs in browsers too, and older ones lack `getOrInsert`
+    for (const { uid } of [broken.link, ...broken.owners]) {
+      if (!within.has(uid)) within.set(uid, []);
+      within.get(uid)!.push(broken);
+    }
+  }
   const nextOf = (broken: Broken, seen: ReadonlySet<Broken>): Broken | undefined => {
     const { link, cause } = broken;
     const isNew = (each: Broken | undefined): boolean => each !== undefined && !seen.has(each);
@@ -83,7 +88,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
  */
 export function problemsOf(all: readonly Broken[]): Problem[] {
   const originOf = originFinder(all);
-  const groups = grouped(
+  const groups = Map.groupBy(
     all.map((broken) => ({ broken, origin: originOf(broken) })),
     ({ origin }) => idOf(origin),
   );

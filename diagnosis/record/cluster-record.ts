@@ -303,7 +303,7 @@ export class ClusterRecord {
       if (owned?.size === 0) this.#owned.delete(former);
     }
     recorded.owners = owners;
-    for (const owner of owners) this.#owned.set(owner, (this.#owned.get(owner) ?? new Set()).add(recorded));
+    for (const owner of owners) this.#owned.getOrInsertComputed(owner, () => new Set()).add(recorded);
   }
 
   /** Imports older history from `past`, which covers the time before this record's objects were first listed. */

@@ -2,7 +2,6 @@ import type { LabelMatcher } from '../../api/meta/labels.ts';
 import { isPodActive } from '../../api/pods/pod-phase.ts';
 import { claimNamesOf } from '../../api/pods/pod-references.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { addToGroup, grouped } from '../../base/grouped.ts';
 import type { EventNote } from '../model/causes/cause.ts';
 import { listOf, nameOf, namespaceOf, eventUidOf, uidOf } from '../model/causes/cluster-view.ts';
 import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
@@ -91,14 +90,15 @@ export class RecordView implements ClusterView {
   }
 
   namesakes(kind: string, name: string): readonly ObjectLink[] {
-    return this.#cached(kind, 'by name', () => grouped(this.links(kind, ''), (link) => link.name)).get(name) ?? [];
+    return this.#cached(kind, 'by name', () => Map.groupBy(this.links(kind, ''), (link) => link.name)).get(name) ?? [];
   }
 
   usersOf(claim: WithMetadata): readonly string[] {
     const users = this.#cached('pods', `claim users in ${namespaceOf(claim)}`, () => {
       const found = new Map<string, string[]>();
       for (const pod of listOf<Pod>(this, 'pods', namespaceOf(claim)))
-        if (pod.spec?.nodeName) for (const name of claimNamesOf(pod)) addToGroup(found, name, this.rootOf(pod).name);
+        if (pod.spec?.nodeName)
+          for (const name of claimNamesOf(pod)) found.getOrInsert(name, []).push(this.rootOf(pod).name);
       return found;
     });
     return users.get(nameOf(claim)) ?? [];

@@ -1,4 +1,3 @@
-import { addToGroup } from '../../base/grouped.ts';
 import { kindIds } from '../model/causes/cluster-view.ts';
 import { kindId } from '../model/kinds.ts';
 import { groupOf, type AnyObject } from '../model/object.ts';
@@ -47,7 +46,7 @@ export function recordOf(objects: readonly AnyObject[]): ClusterRecord {
   const kinds = new Map<string, AnyObject[]>();
   for (const object of objects) {
     if (object.kind === 'Event') record.putEvent(object);
-    else addToGroup(kinds, idOf(object), object);
+    else kinds.getOrInsert(idOf(object), []).push(object);
   }
   for (const [kind, listed] of kinds) record.putListed(kind, listed);
   return record;

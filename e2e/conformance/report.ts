@@ -1,5 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
-
 /**
  * Ginkgo's report of one test (`--ginkgo.json-report`). `ContainerHierarchyTexts` is null for the suite's setup and
  * teardown steps.
@@ -117,7 +115,7 @@ export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string
     const { passed, failed, skipped, container, unsupported, left } = countOutcomes(tests);
     return `| ${[label, passed, failed, skipped, unsupported, container + left].join(' | ')} |`;
   };
-  const groups = grouped(outcomes, ({ name }) => groupOf(name) ?? 'other');
+  const groups = Map.groupBy(outcomes, ({ name }) => groupOf(name) ?? 'other');
   return [
     '| tests | passed | failed | skipped | unsupported | not run |',
     '| --- | ---: | ---: | ---: | ---: | ---: |',
@@ -129,7 +127,7 @@ export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string
 /** Returns the summary that is checked into the repository: counts, failures, and why tests were left out. */
 export function summaryOf(outcomes: readonly TestOutcome[]): object {
   const excused = outcomes.filter(({ outcome, reason }) => outcome !== 'failed' && reason !== undefined);
-  const reasons = grouped(excused, ({ outcome, reason }) => `${outcome}: ${reason}`);
+  const reasons = Map.groupBy(excused, ({ outcome, reason }) => `${outcome}: ${reason}`);
   return {
     commits: [...new Set(outcomes.flatMap(({ commit }) => commit ?? []))],
     counts: countOutcomes(outcomes),

@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import { accessGroup } from './cases/access-cases.ts';
 import { admissionGroup } from './cases/admission-cases.ts';
 import { applyGroup } from './cases/apply-cases.ts';
@@ -77,4 +76,4 @@ export const allGroups: readonly KindGroup[] = [
 
 /** Maps each `server` setting to the groups of cases that use it. Those groups can share an API server. */
 export const byServer = (groups: readonly KindGroup[]): Map<ServerSettings | undefined, KindGroup[]> =>
-  grouped(groups, ({ server }) => server);
+  Map.groupBy(groups, ({ server }) => server);

@@ -170,9 +170,7 @@ export const etcdctlLines: readonly Line[] = [...gets, ...puts, ...txns, ...othe
 export function withoutIds(output: string): string {
   const ids = new Map<string, string>();
   const named = (id: string): string => {
-    const name = ids.get(id) ?? `<id ${ids.size + 1}>`;
-    ids.set(id, name);
-    return name;
+    return ids.getOrInsertComputed(id, () => `<id ${ids.size + 1}>`);
   };
   return output
     .split('\n')

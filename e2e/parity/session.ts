@@ -226,8 +226,7 @@ export class WatchSession {
       for (const event of events) {
         const revision = event.kv?.modRevision ?? 0;
         const key = `${watchId}/${revision}`;
-        const group = groups.get(key) ?? { watchId, revision, events: [] };
-        groups.set(key, group);
+        const group = groups.getOrInsert(key, { watchId, revision, events: [] });
         group.events.push(event);
       }
     }

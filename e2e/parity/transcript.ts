@@ -104,9 +104,7 @@ export class Naming {
     if (id === this.#identity.memberId) return 'this member';
     if (id < 1_000_000n && id > -1_000_000n) return String(id);
     const kind = leaseFields.has(name) || name === 'ID' ? 'id' : name;
-    const known = this.#names.get(id) ?? `${kind}#${this.#names.size + 1}`;
-    this.#names.set(id, known);
-    return known;
+    return this.#names.getOrInsertComputed(id, () => `${kind}#${this.#names.size + 1}`);
   }
 }
 

@@ -5,7 +5,6 @@ import type { SoaAnswer, SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
 import { formatIp } from '../../api/meta/ip.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
-import { grouped } from '../../base/grouped.ts';
 
 /** The Services and EndpointSlices from which DNS records are built. */
 export interface NameSource {
@@ -220,7 +219,7 @@ export function targetAddresses(records: readonly NameRecord[], domain: string, 
   const service = source.service(namespace, name);
   if (host === undefined) return service === undefined ? [] : clusterIps(service).map((ip) => addressRecord(first, ip));
   const own = first.slice(host.length);
-  const readyEndpoints = grouped(readyEndpointsOf(source.slicesOf(namespace, name)), (entry) => entry.host + own);
+  const readyEndpoints = Map.groupBy(readyEndpointsOf(source.slicesOf(namespace, name)), (entry) => entry.host + own);
   return [...targets].flatMap((target) =>
     addressRecords(
       target,

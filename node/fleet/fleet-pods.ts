@@ -148,9 +148,7 @@ export class FleetPods {
     const node = spec?.nodeName ?? '';
     const cidr = this.#options.podCidrOf(node);
     if (cidr === undefined) return undefined;
-    const found = this.#addresses.get(node) ?? new PodAddresses(cidr);
-    this.#addresses.set(node, found);
-    return found;
+    return this.#addresses.getOrInsertComputed(node, () => new PodAddresses(cidr));
   }
 
   #release(pod: Pod): void {

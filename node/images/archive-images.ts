@@ -1,4 +1,3 @@
-import { grouped } from '../../base/grouped.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { digestOf, hexOf } from './digest.ts';
 import type { ImageContent } from './image-content.ts';
@@ -94,7 +93,7 @@ async function imagesOfDocker(files: ArchiveFiles, images: readonly DockerImage[
 
 /** Groups descriptors by image. Descriptors with the same name are the platform variants of one image. */
 const byName = (manifests: readonly Descriptor[], baseName: string): Map<string, Descriptor[]> =>
-  grouped(manifests, (each) => nameIn(each, baseName) ?? (each.platform === undefined ? each.digest : ''));
+  Map.groupBy(manifests, (each) => nameIn(each, baseName) ?? (each.platform === undefined ? each.digest : ''));
 
 async function imagesOfLayout(files: ArchiveFiles, index: Buffer, platform: Platform): Promise<ImageContent[]> {
   const parsed = parseManifest(index);

@@ -145,8 +145,7 @@ export class MissingImages {
       },
     );
     // stop waiting as soon as a registry answers, because pulling a large image can take long
-    let answered = (): void => {};
-    const answer = new Promise<void>((done) => (answered = done));
+    const { promise: answer, resolve: answered } = Promise.withResolvers<void>();
     const cancel = clock.every(answerPollMs, () => this.isOffline || answered());
     await atMost(timeoutMs, Promise.race([pulling, answer]), clock, this.#closing.signal).finally(cancel);
     if (message === undefined) this.#failures.delete(image);

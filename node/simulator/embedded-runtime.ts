@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { addToGroup } from '../../base/grouped.ts';
 import type { Log } from '../../base/log.ts';
 import { rfc3339, type Clock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
@@ -249,7 +248,7 @@ export class EmbeddedRuntime {
     }
     this.#schedule(container);
     if ((container.state as number) === containerState.exited) return;
-    await new Promise<void>((resolve) => addToGroup(this.#exitWaiters, container.id, resolve));
+    await new Promise<void>((resolve) => this.#exitWaiters.getOrInsert(container.id, []).push(resolve));
   }
 
   /**

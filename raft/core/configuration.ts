@@ -33,12 +33,7 @@ const confStates = new WeakMap<Configuration, ConfState>();
 
 /** Sorts the member ids, so that equal configurations are encoded as the same bytes. */
 export function confStateOf(configuration: Configuration): ConfState {
-  let confState = confStates.get(configuration);
-  if (confState === undefined) {
-    confState = sortedConfState(configuration);
-    confStates.set(configuration, confState);
-  }
-  return confState;
+  return confStates.getOrInsertComputed(configuration, () => sortedConfState(configuration));
 }
 
 function sortedConfState(configuration: Configuration): ConfState {

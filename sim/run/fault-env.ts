@@ -268,8 +268,7 @@ export class FaultEnv {
       this.#removed(member, error);
       return;
     }
-    const since = this.#failedSince.get(place) ?? nowMs;
-    this.#failedSince.set(place, since);
+    const since = this.#failedSince.getOrInsert(place, nowMs);
     if (nowMs - since >= restartAfterMs) this.bringUp(place);
   }
 

@@ -150,7 +150,7 @@ void t.test('after any power failure, every byte is either zero or a value that 
       const bytes = new Uint8Array(1 + random.below(1500)).fill(1 + random.below(250));
       const at = random.below(3000);
       file.write(at, bytes);
-      for (let i = 0; i < bytes.length; i++) seen.set(at + i, (seen.get(at + i) ?? new Set()).add(bytes[i]!));
+      for (let i = 0; i < bytes.length; i++) seen.getOrInsertComputed(at + i, () => new Set()).add(bytes[i]!);
     }
     file.lose((['torn', 'scattered'] as const)[seed % 2]!, random);
     const bad = [...file.content.entries()].filter(

@@ -192,11 +192,9 @@ function scatter(durable: Extent, changes: readonly Change[], random: Random): v
   const blockBytes = chance(random, 0.5) ? sectorBytes : pageBytes;
   const changesOfBlock = new Map<number, number>();
   const survives = (block: number, change: number): boolean => {
-    let until = changesOfBlock.get(block);
-    if (until === undefined) {
-      until = chance(random, 0.5) ? changes.length : random.below(changes.length + 1);
-      changesOfBlock.set(block, until);
-    }
+    const until = changesOfBlock.getOrInsertComputed(block, () =>
+      chance(random, 0.5) ? changes.length : random.below(changes.length + 1),
+    );
     return change < until;
   };
   const sizeChanges = random.below(changes.length + 1);

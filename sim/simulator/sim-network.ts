@@ -51,11 +51,7 @@ export class SimNetwork implements SimNetworkControl {
   }
 
   path(from: Endpoint, to: Endpoint): SimPath {
-    let pathsByTarget = this.#paths.get(from);
-    if (pathsByTarget === undefined) {
-      pathsByTarget = new Map();
-      this.#paths.set(from, pathsByTarget);
-    }
+    const pathsByTarget = this.#paths.getOrInsertComputed(from, () => new Map());
     let path = pathsByTarget.get(to);
     if (path === undefined) {
       const between = typeof from === 'number' && typeof to === 'number';

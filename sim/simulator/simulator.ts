@@ -104,12 +104,7 @@ export class SeededSimulator implements Simulator {
   }
 
   client(name: string): SimClient {
-    let client = this.#clients.get(name);
-    if (client === undefined) {
-      client = new NetworkClient(name, this.network, this.servers);
-      this.#clients.set(name, client);
-    }
-    return client;
+    return this.#clients.getOrInsertComputed(name, () => new NetworkClient(name, this.network, this.servers));
   }
 
   trace(who: string, what: () => string): void {

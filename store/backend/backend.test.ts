@@ -78,8 +78,7 @@ void t.test('level: only the owner can read new folders', async (t) => {
 void t.test('snapshot image: entries survive encoding and decoding, in chunks of at most 1 MiB', async (t) => {
   const big = { key: b('big'), value: new Uint8Array(2_500_000).fill(7) };
   const many = Array.from({ length: 5000 }, (_, i) => put(`key-${i}`, 'v'.repeat(i % 300)));
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of encodeImage(from(many, [big, put('last', '')]))) chunks.push(chunk);
+  const chunks: Uint8Array[] = await Array.fromAsync(encodeImage(from(many, [big, put('last', '')])));
   t.ok(chunks.every((chunk) => chunk.length <= imageChunkBytesMax));
   const out: BackendEntry[] = [];
   async function* stream(list: Uint8Array[]): AsyncIterable<Uint8Array> {

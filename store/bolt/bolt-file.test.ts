@@ -28,8 +28,7 @@ function bucketsOf(content: Content, batchEntries = 100): BoltBucket[] {
 let files = 0;
 async function write(content: Content): Promise<string> {
   const plan = await planBolt(bucketsOf(content));
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of writeBolt(plan)) chunks.push(chunk);
+  const chunks: Uint8Array[] = await Array.fromAsync(writeBolt(plan));
   const bytes = Buffer.concat(chunks);
   t.equal(bytes.length, plan.bytes, 'the file has the planned size');
   const file = join(directory, `${++files}.db`);

@@ -255,8 +255,7 @@ void t.test('memory follows the live records, whatever the sizes of the compacte
     const large = 'v'.repeat(2 ** (8 + random.below(6)));
     for (let revision = 2; revision < 1000; revision++) {
       const name = random.below(2) === 0 ? 'rewritten' : `kept ${revision}`;
-      const held = keys.get(name) ?? new Held(log, name);
-      keys.set(name, held);
+      const held = keys.getOrInsertComputed(name, () => new Held(log, name));
       held.put(revision, name === 'rewritten' ? large : 'small');
       if (held.positions.length > 1) held.dropOldest();
     }

@@ -112,8 +112,7 @@ each('unary: the handler gets the metadata, and its response or error reaches th
 
 each('bidi: a handler may answer, and fail, after the client has half-closed', async (t, kind) => {
   const collect = async (requests: AsyncIterable<string>): Promise<string> => {
-    const all: string[] = [];
-    for await (const request of requests) all.push(request);
+    const all: string[] = await Array.fromAsync(requests);
     return all.join(',');
   };
   const server = await serve(t, kind, [
@@ -235,8 +234,7 @@ each(
 );
 
 each('a unary call is aborted when the deadline that the client set passes', async (t, kind) => {
-  let aborted: () => void = () => {};
-  const wasAborted = new Promise<void>((resolve) => (aborted = resolve));
+  const { promise: wasAborted, resolve: aborted } = Promise.withResolvers<void>();
   const seen = { calls: 0 };
   const handle = async (_: string, c: { signal: AbortSignal }): Promise<string> => {
     seen.calls++;
@@ -348,8 +346,7 @@ each('a unix socket that a killed process left behind is replaced', async (t, ki
 
 each('close lets a call in flight finish within the grace period', async (t, kind) => {
   let finish: () => void = () => {};
-  let entered: () => void = () => {};
-  const inside = new Promise<void>((resolve) => (entered = resolve));
+  const { promise: inside, resolve: entered } = Promise.withResolvers<void>();
   const handle = async (): Promise<string> => {
     entered();
     await new Promise<void>((resolve) => (finish = resolve));

@@ -62,8 +62,7 @@ async function opened(): Promise<{ port: InProcessPort; close: () => Promise<voi
 /** Records a stream's events in order; `over` resolves at its end. */
 function listener() {
   const heard: string[] = [];
-  let resolve = (): void => {};
-  const over = new Promise<void>((end) => (resolve = end));
+  const { promise: over, resolve } = Promise.withResolvers<void>();
   const message = (answer: Uint8Array): void => void heard.push(ofBytes(answer));
   const ended = (error?: Error): void => {
     heard.push(`end: ${error?.message ?? 'ok'}`);

@@ -86,11 +86,7 @@ function stepOf(states: Node[], numbers: Map<Node, number>, from: Node, nibble: 
       node = states[0]!;
     } else node = next;
   }
-  let number = numbers.get(node);
-  if (number === undefined) {
-    number = states.push(node) - 1;
-    numbers.set(node, number);
-  }
+  const number = numbers.getOrInsertComputed(node, () => states.push(node) - 1);
   return number * 512 + symbol + 1;
 }
 

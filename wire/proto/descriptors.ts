@@ -99,8 +99,7 @@ class Declarations {
   ): void {
     const from = packageOf(owner);
     this.packageBySymbol.set(`${fullNameOf(owner)}.${name}`, from);
-    const used = this.usedBy.get(from) ?? new Set();
-    this.usedBy.set(from, used);
+    const used = this.usedBy.getOrInsertComputed(from, () => new Set());
     for (const type of types) if (type !== null && packageOf(type) !== from) used.add(packageOf(type));
   }
 }

@@ -278,12 +278,7 @@ class Proto implements LoadedProto {
 
   /** Returns a message's encoder and decoder, and generates them on first use. */
   get(fullName: string): Generated {
-    let found = this.#generated.get(fullName);
-    if (found === undefined) {
-      found = generate(this.type(fullName), this);
-      this.#generated.set(fullName, found);
-    }
-    return found;
+    return this.#generated.getOrInsertComputed(fullName, () => generate(this.type(fullName), this));
   }
 
   codec<T>(fullName: string): ProtoCodec<T> {

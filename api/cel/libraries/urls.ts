@@ -1,4 +1,3 @@
-import { addToGroup } from '../../../base/grouped.ts';
 import { escapedPath } from '../../../base/http/escaped-path.ts';
 import { percentDecoded } from '../../../base/http/percent-decoded.ts';
 import { isRequestUri } from '../../meta/request-uri.ts';
@@ -68,7 +67,7 @@ const queryOf = (query: string): EntryMap => {
   for (const pair of query.replaceAll('+', ' ').split('&')) {
     if (pair === '' || /;|%(?![\da-f]{2})/i.test(pair)) continue;
     const [key = '', ...rest] = pair.split('=');
-    addToGroup(values, decode(key), decode(rest.join('=')));
+    values.getOrInsert(decode(key), []).push(decode(rest.join('=')));
   }
   return EntryMap.of(Array.from(values, ([key, list]) => [key, new ArrayList(list)] as const));
 };

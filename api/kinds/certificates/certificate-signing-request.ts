@@ -1,4 +1,3 @@
-import { grouped } from '../../../base/grouped.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { humanDuration } from '../../columns/human-duration.ts';
@@ -32,7 +31,7 @@ function setRequester(object: CertificateSigningRequest, { user }: WriteContext)
 function fillTimes(object: CertificateSigningRequest, old: CertificateSigningRequest, { nowMs }: WriteContext): void {
   const now = rfc3339(nowMs);
   const idOf = ({ type, status }: Condition): string => `${status}/${type}`;
-  const stored = grouped(conditionsOf(old), idOf);
+  const stored = Map.groupBy(conditionsOf(old), idOf);
   for (const condition of conditionsOf(object)) {
     condition.lastUpdateTime ??= now;
     condition.lastTransitionTime ??= stored.get(idOf(condition))?.[0]?.lastTransitionTime ?? now;

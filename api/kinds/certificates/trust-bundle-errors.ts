@@ -1,4 +1,3 @@
-import { addToGroup } from '../../../base/grouped.ts';
 import { base64ToBytes } from '../../meta/base64.ts';
 import { invalid, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength } from '../../meta/names.ts';
@@ -33,7 +32,7 @@ export async function trustBundleErrors(bundle: string): Promise<FieldError[]> {
     // oxlint-disable-next-line no-await-in-loop -- errors keep the order of the blocks
     const problem = await problemOf(block);
     const content = base64In(block);
-    if (problem === undefined) addToGroup(entries, content, index);
+    if (problem === undefined) entries.getOrInsert(content, []).push(index);
     else errors.push(refused(`entry ${index} ${problem}`));
     index++;
   }

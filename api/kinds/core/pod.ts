@@ -1,4 +1,3 @@
-import { grouped } from '../../../base/grouped.ts';
 import { isPodFinished } from '../../pods/pod-phase.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
@@ -93,7 +92,7 @@ const keptStatusFields = [
 function keepOmittedStatus(status: PodStatus, old: PodStatus): void {
   for (const field of keptStatusFields)
     if (!status[field] && old[field]) Object.assign(status, { [field]: old[field] });
-  const oldConditions = grouped(old.conditions ?? [], ({ type }) => type);
+  const oldConditions = Map.groupBy(old.conditions ?? [], ({ type }) => type);
   for (const condition of status.conditions ?? []) {
     const generation = oldConditions.get(condition.type)?.shift()?.observedGeneration;
     if (generation) condition.observedGeneration ||= generation;

@@ -1,4 +1,3 @@
-import { grouped } from '../../../base/grouped.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
@@ -38,7 +37,7 @@ const apartFromLimits = (driver: CSINodeDriver): object => ({ ...driver, allocat
 
 /** An update may add and remove drivers, and change their volume limits. */
 function validateNodeUpdate(node: CSINode, old: CSINode): FieldError[] {
-  const drivers = grouped(node.spec?.drivers ?? [], ({ name }) => name);
+  const drivers = Map.groupBy(node.spec?.drivers ?? [], ({ name }) => name);
   const changes = (old.spec?.drivers ?? []).flatMap((before) =>
     (drivers.get(before.name) ?? []).flatMap((driver) =>
       validateImmutable(apartFromLimits(driver), apartFromLimits(before), 'spec.drivers'),

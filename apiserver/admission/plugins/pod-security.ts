@@ -15,7 +15,6 @@ import {
 import type { Namespace, Pod, PodTemplateSpec } from '../../../api/types/core-v1.ts';
 import { groupResourceOf, gvkOf } from '../../registry/resource-names.ts';
 import { controllerOf, type KubeObject } from '../../../api/meta/kube-object.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
@@ -173,7 +172,7 @@ class PodSecurity implements AdmissionPlugin {
     for (const { metadata, spec } of all.slice(0, podsCheckedMax)) {
       if (spec === undefined) continue;
       const reasons = violationReasons(violationsOf(enforce, { metadata, spec }));
-      if (reasons !== '') addToGroup(broken, reasons, metadata?.name ?? '');
+      if (reasons !== '') broken.getOrInsert(reasons, []).push(metadata?.name ?? '');
     }
     const warnings: string[] = [];
     if (all.length > podsCheckedMax) {

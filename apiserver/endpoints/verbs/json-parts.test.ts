@@ -6,8 +6,7 @@ void t.test('the concatenated parts of jsonParts are the JSON of all items', asy
   const items = Array.from({ length: 500 }, (_, i) => `${i} ${texts[i % texts.length]}`);
   for (const count of [0, 1, 2, 500]) {
     const some = items.slice(0, count);
-    const parts: Buffer[] = [];
-    for await (const part of jsonParts(some, (item) => JSON.stringify(item))) parts.push(part);
+    const parts: Buffer[] = await Array.fromAsync(jsonParts(some, (item) => JSON.stringify(item)));
     test.equal(`[${Buffer.concat(parts).toString()}]`, JSON.stringify(some), `${count} items`);
     test.equal(parts.length > 1, count === 500);
   }

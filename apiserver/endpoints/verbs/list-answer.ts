@@ -32,8 +32,7 @@ function listMetadata(result: ListResult, isCustom: boolean): Record<string, unk
 }
 
 async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
-  const found: Buffer[] = [];
-  for await (const part of parts) found.push(part);
+  const found: Buffer[] = await Array.fromAsync(parts);
   return found;
 }
 

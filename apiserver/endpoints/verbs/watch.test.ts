@@ -141,8 +141,7 @@ void t.test('watch', async (t) => {
 
   await t.test('a watch through the legacy /watch/ path with a name shows only that object', async (t) => {
     const old = '/api/v1/watch/namespaces/default/configmaps/b?timeoutSeconds=1&resourceVersion=0';
-    const seen: Frame[] = [];
-    for await (const frame of admin.watch(old)) seen.push(frame);
+    const seen: Frame[] = await Array.fromAsync(admin.watch(old));
     t.strictSame(brief(seen), ['ADDED b']);
   });
 

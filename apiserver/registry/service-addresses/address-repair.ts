@@ -1,6 +1,5 @@
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { canonicalIp } from '../../../base/net/ip-address.ts';
 import { clusterIpsOf, isManaged, isReservedFor } from './address-object.ts';
 
@@ -29,7 +28,7 @@ export function planRepairs(
   const byIp = new Map(addresses.map((address) => [address.metadata?.name ?? '', address]));
   const owners = new Map<string, Service[]>();
   for (const service of services)
-    for (const ip of clusterIpsOf(service).map(canonicalIp)) addToGroup(owners, ip, service);
+    for (const ip of clusterIpsOf(service).map(canonicalIp)) owners.getOrInsert(ip, []).push(service);
   const repairs: AddressRepair[] = [];
   for (const [ip, sharing] of owners) {
     const address = byIp.get(ip);

@@ -70,8 +70,7 @@ const watches =
 /** Returns a promise that resolves once the returned callback has been called `count` times. */
 function countdown(count: number): { promise: Promise<void>; resolve: () => void } {
   let left = count;
-  let done = (): void => {};
-  const promise = new Promise<void>((resolve) => (done = resolve));
+  const { promise, resolve: done } = Promise.withResolvers<void>();
   return { promise, resolve: () => void (--left === 0 && done()) };
 }
 

@@ -1,4 +1,3 @@
-import { WebSocket, type MessageEvent } from 'undici';
 import { sleep } from '../../../base/clock.ts';
 
 interface CallFrame {

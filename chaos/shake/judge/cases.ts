@@ -1,5 +1,4 @@
 import { getOwn } from '../../../api/meta/clone.ts';
-import { grouped } from '../../../base/grouped.ts';
 import type { Fault, PastState, Run, Watched, Write, WriteFault } from '../run.ts';
 import type { Step } from '../steps.ts';
 import { idOf, nameIn, namedOf, type Naming } from './state.ts';
@@ -170,7 +169,7 @@ export function casesOf(runs: readonly Run[], steps: readonly Step[], naming: Na
     ]),
   ]);
   // rank a case last if only some clean runs yield it, because its target write may not happen when the case is run
-  return [...grouped(all, ({ id }) => id).values()]
+  return [...Map.groupBy(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);
 }

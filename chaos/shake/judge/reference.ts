@@ -1,4 +1,3 @@
-import { grouped } from '../../../base/grouped.ts';
 import { abbreviated } from '../../../base/text/abbreviated.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { OperatorAction, Difference, Run } from '../run.ts';
@@ -141,7 +140,7 @@ function actDifferences(
   wanted: State,
 ): Ranked[] {
   const counts = (all: readonly OperatorAction[]): Map<string, OperatorAction[]> =>
-    grouped(
+    Map.groupBy(
       all.filter(({ step }) => step >= steps.from && step <= steps.to),
       (act) => `${idOf(act, reference.naming)} ${act.what}`,
     );

@@ -1,5 +1,4 @@
 import { allKinds } from '../../../api/kinds/all-kinds.ts';
-import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Named } from '../run.ts';
 import { builtInKindOf, fieldsOf, isCustom, type Fields } from './fields.ts';
@@ -107,6 +106,6 @@ function aliasesOf(objects: readonly KubeObject[], naming: Naming): Map<string, 
 export function stateOf(objects: readonly KubeObject[], naming: Naming, written: ReadonlySet<string>): State {
   const aliases = aliasesOf(objects, naming);
   const compared = objects.filter((object) => written.has(object.kind ?? '') || !derived.test(builtInKindOf(object)));
-  const groups = grouped(compared, (object) => idOf(namedOf(object), naming));
+  const groups = Map.groupBy(compared, (object) => idOf(namedOf(object), naming));
   return new Map([...groups].map(([id, group]) => [id, group.map((object) => fieldsOf(object, aliases))]));
 }

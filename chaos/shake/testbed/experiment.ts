@@ -1,5 +1,4 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import type { KubeObject } from '../../../client/types.ts';
@@ -383,7 +382,7 @@ export class Experiment {
 
   #outcome(): StepOutcome {
     const { step } = this.#traffic;
-    const byKind = grouped(this.#traffic.changesOf(step), ({ before, after }) => (after ?? before)?.kind ?? '');
+    const byKind = Map.groupBy(this.#traffic.changesOf(step), ({ before, after }) => (after ?? before)?.kind ?? '');
     const turns = Object.fromEntries(
       [...byKind].map(([kind, all]) => [kind, all.filter(({ isTurn }) => isTurn).length]),
     );

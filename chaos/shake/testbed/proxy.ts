@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http';
 import { connect, createSecureServer } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
-import { addToGroup } from '../../../base/grouped.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
 import { encodeWatchEvent, frame, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { parseRequestInfo, type RequestInfo } from '../../../apiserver/request/request-info.ts';
@@ -51,7 +50,7 @@ const forwardedHeaders = (headers: Headers): Headers =>
 export function distinctHeaders(rawHeaders: readonly string[]): Headers {
   const values = new Map<string, string[]>();
   for (let index = 0; index < rawHeaders.length; index += 2) {
-    addToGroup(values, rawHeaders[index]!.toLowerCase(), rawHeaders[index + 1]!);
+    values.getOrInsert(rawHeaders[index]!.toLowerCase(), []).push(rawHeaders[index + 1]!);
   }
   return Object.fromEntries(values);
 }

@@ -48,8 +48,7 @@ async function startReceiver(t: Test) {
   const resources: Set<string> = new Set();
   const first: Answer[] = [];
   const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
+    const chunks: Buffer[] = await Array.fromAsync(request as AsyncIterable<Buffer>);
     const answer = first.shift();
     if (answer !== undefined) return answer(response);
     const body = gunzipSync(Buffer.concat(chunks));

@@ -9,8 +9,7 @@ t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
 void t.test('withClusterLock waits for the lock, and names the holder’s process ID if it times out', async (t) => {
   const done: string[] = [];
-  let end = (): void => {};
-  const ended = new Promise<void>((resolve) => (end = resolve));
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const begun = new Promise<void>((begin) => {
     void withClusterLock(dir, async () => {
       begin();

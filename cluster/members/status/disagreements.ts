@@ -1,5 +1,4 @@
 /** Compares the clocks, versions, settings and encryption keys of machines. Does no I/O. */
-import { grouped } from '../../../base/grouped.ts';
 import type { Machine } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/remote-result.ts';
 import type { Reports } from './machine-report.ts';
@@ -63,7 +62,7 @@ export function keyChangeObstacle(
 
 /** Returns `1s on a, b; 2s on c`, or undefined if all values are the same. */
 function differing(values: readonly (readonly [name: string, value: string])[]): string | undefined {
-  const groups = [...grouped(values, ([, value]) => value)];
+  const groups = [...Map.groupBy(values, ([, value]) => value)];
   if (groups.length < 2) return undefined;
   return groups.map(([value, pairs]) => `${value} on ${pairs.map(([name]) => name).join(', ')}`).join('; ');
 }

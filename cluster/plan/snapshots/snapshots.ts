@@ -106,9 +106,7 @@ export class Snapshots {
   }
 
   #clientOf(url: string): KubeClient {
-    const known = this.#clients.get(url) ?? adminClient(this.#layout, [url], 'kuorum-snapshots');
-    this.#clients.set(url, known);
-    return known;
+    return this.#clients.getOrInsertComputed(url, () => adminClient(this.#layout, [url], 'kuorum-snapshots'));
   }
 
   async #hasStarted(controllers: readonly string[]): Promise<boolean> {

@@ -137,8 +137,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     // do not check the balancer and the nodes before an API server is ready, because that slows the server's start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
-    const check = checks.get(name) ?? nodeCheck(layout, client, name);
-    checks.set(name, check);
+    const check = checks.getOrInsertComputed(name, () => nodeCheck(layout, client, name));
     return check();
   };
 }

@@ -1,8 +1,6 @@
-import { addToGroup } from '../../../base/grouped.ts';
-
 /** Returns a line for each note with the names of its nodes: `node-1, node-2: containers are simulated, …` */
 export function nodeNotes(nodes: readonly { readonly name: string; readonly note?: string | null }[]): string[] {
   const byNote = new Map<string, string[]>();
-  for (const { name, note } of nodes) if (note) addToGroup(byNote, note, name);
+  for (const { name, note } of nodes) if (note) byNote.getOrInsert(note, []).push(name);
   return [...byNote].map(([note, names]) => `${names.join(', ')}: ${note}`);
 }

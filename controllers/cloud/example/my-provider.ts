@@ -43,8 +43,7 @@ export default function myProvider({ services, log }: ProviderContext): CloudPro
         return ip === undefined ? undefined : statusOf(ip);
       },
       async ensure(service) {
-        const ip = given.get(keyOf(service)) ?? choose(service);
-        given.set(keyOf(service), ip);
+        const ip = given.getOrInsertComputed(keyOf(service), () => choose(service));
         log.info({ service: keyOf(service), ip }, 'load balancer');
         return statusOf(ip);
       },

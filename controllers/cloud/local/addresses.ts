@@ -5,7 +5,6 @@
  *     port 6443 = 25 · 256 + 43  →  127.25.43.0/24: nodes from 127.25.43.1 on, load balancers from 127.25.43.51 on
  */
 import type { Node, Service } from '../../../api/types/core-v1.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { isLoopback } from '../../../base/net/ip-address.ts';
 import { keyOf } from '../../../client/types.ts';
 
@@ -57,7 +56,7 @@ export function balancerAddress(
   const users = new Map<string, Service[]>();
   for (const other of all) {
     const address = chosen.get(keyOf(other)) ?? assignedAddress(other, net);
-    if (address !== undefined && keyOf(other) !== keyOf(service)) addToGroup(users, address, other);
+    if (address !== undefined && keyOf(other) !== keyOf(service)) users.getOrInsert(address, []).push(other);
   }
   const addresses = Array.from({ length: lastBalancer - firstBalancer + 1 }, (_, i) => `${net}${firstBalancer + i}`);
   const wanted = portsOf(service);

@@ -13,7 +13,6 @@ import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import { hasTaint, outOfServiceTaint } from '../../../api/pods/tolerations.ts';
 import { elapsedMs } from '../../../base/clock.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
 import {
   csiDrivers,
@@ -110,7 +109,7 @@ function holdersOf(
   uniqueNameOf: (attachment: VolumeAttachment) => string,
 ): Map<string, VolumeAttachment> {
   // Several PersistentVolumes can name the same disk.
-  const byVolume = grouped([...existing, ...missing], uniqueNameOf);
+  const byVolume = Map.groupBy([...existing, ...missing], uniqueNameOf);
   const holders = new Map<string, VolumeAttachment>();
   for (const each of missing) {
     const modes = volumeNamed(volumeOf(each))?.spec?.accessModes;
@@ -228,7 +227,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       const due = new Set(unwanted.filter((each) => isDue(each, knownNodes.get(each.spec.nodeName))));
       for (const each of unwanted)
         if (!due.has(each) && leftMsOf(each) > 0) controller.enqueue(everything, leftMsOf(each));
-      const attached = grouped(
+      const attached = Map.groupBy(
         ours.filter((each) => each.status?.attached && !due.has(each)),
         ({ spec }) => spec.nodeName,
       );

@@ -114,8 +114,7 @@ class Daemons {
   /** Returns the remaining delay before a finished pod is replaced. Each time it returns 0, the next delay grows. */
   #untilRetryMs(set: DaemonSet, pod: Pod, nowMs: number): number {
     const node = nodeOf(pod) ?? '';
-    const retries = this.#retries.get(keyOf(set)) ?? new Map<string, PodRetry>();
-    this.#retries.set(keyOf(set), retries);
+    const retries = this.#retries.getOrInsertComputed(keyOf(set), () => new Map<string, PodRetry>());
     const last = retries.get(node);
     const waitMs = untilRetryMs(last, nowMs);
     if (waitMs > 0) return waitMs;

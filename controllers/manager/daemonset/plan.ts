@@ -2,7 +2,6 @@ import { isReady } from '../../../api/meta/conditions.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodAvailable } from '../pod-state.ts';
@@ -44,7 +43,7 @@ function podsByNode({ set, pods, nodes, hash }: DaemonView): Place[] {
   // A finalizer may keep a finished, deleted pod for a long time, so its replacement does not wait for it.
   const present = pods.filter((pod) => !(isPodFinished(pod) && pod.metadata?.deletionTimestamp));
   const oldestFirst = present.sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
-  const byNode = grouped(oldestFirst, nodeOf);
+  const byNode = Map.groupBy(oldestFirst, nodeOf);
   return nodes.map((node) => {
     const name = node.metadata?.name ?? '';
     const own = byNode.get(name) ?? [];

@@ -1,7 +1,6 @@
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { devicesOf, evictionOf, selects, type DeviceView } from './plan.ts';
 
 const conditionType = 'EvictionInProgress';
@@ -25,7 +24,7 @@ const podsEvictedBy = (rule: DeviceTaintRule, view: RuleView): Pod[] =>
 /** For a dry-run rule (effect None), describes what would happen if its effect were NoExecute. */
 function forecast(rule: DeviceTaintRule, view: RuleView): string {
   const effective = { ...rule, spec: { ...rule.spec, taint: { ...rule.spec.taint!, effect: 'NoExecute' } } };
-  const pools = grouped(view.slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+  const pools = Map.groupBy(view.slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
   const published = [...pools.values()].flatMap((slices) => {
     const { driver = '', pool } = slices[0]?.spec ?? {};
     return devicesOf(slices).filter(({ name }) => selects(rule, { driver, pool: pool?.name ?? '', device: name }));

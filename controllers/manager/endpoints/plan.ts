@@ -11,7 +11,6 @@ import type {
   Pod,
   Service,
 } from '../../../api/types/core-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
 
 /** The maximum number of addresses in an Endpoints object. A Service's EndpointSlices are not truncated. */
@@ -69,7 +68,7 @@ function merged(service: Service, byPort: Group[]): Group[] {
   const names = (service.spec?.ports ?? []).map(({ name }) => name || undefined);
   const placeOf = ({ ports }: Group): number => names.indexOf(ports[0]?.name);
   byPort.sort((a, b) => placeOf(a) - placeOf(b) || (a.ports[0]?.port ?? 0) - (b.ports[0]?.port ?? 0));
-  const byPods = grouped(byPort, ({ placed }) => placed.map(({ address }) => address.targetRef?.name).join());
+  const byPods = Map.groupBy(byPort, ({ placed }) => placed.map(({ address }) => address.targetRef?.name).join());
   return [...byPods.values()].map((same) => ({
     ports: same.flatMap(({ ports }) => ports),
     placed: same[0]?.placed ?? [],

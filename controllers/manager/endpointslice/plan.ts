@@ -4,7 +4,6 @@ import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Node, Pod, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../../api/types/discovery-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { endpointSlices, services } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
@@ -139,7 +138,7 @@ export function planSlices(
     const problem = addSpreadHints(groups, type, shares);
     return problem === undefined ? [] : [`${problem}, addressType: ${type}`];
   });
-  const byGroup = grouped(existing, ({ addressType, ports }) => groupKey(addressType, ports ?? []));
+  const byGroup = Map.groupBy(existing, ({ addressType, ports }) => groupKey(addressType, ports ?? []));
   for (const [key, group] of groups) planGroup(service, group, byGroup.get(key) ?? [], plan);
   const leftover = [...byGroup].filter(([key]) => !groups.has(key)).flatMap(([, slices]) => slices);
   // An IP family without endpoints has one empty slice, so that clients know that the controller has seen the Service.

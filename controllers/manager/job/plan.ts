@@ -1,7 +1,6 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import { leastAdvancedPods } from '../replicaset/ranking.ts';
 import { backoffRemainingMs, finishedMs } from './backoff.ts';
@@ -125,7 +124,7 @@ function wantedActive({ job, active, succeeded }: JobView): number {
  */
 function surplusPods({ job, active }: JobView, count: number): Pod[] {
   if (!isIndexed(job)) return count === 0 ? [] : leastAdvancedPods(active, count);
-  const byIndex = grouped(active, (pod) => indexOf(job, pod));
+  const byIndex = Map.groupBy(active, (pod) => indexOf(job, pod));
   const surplus = [...byIndex].flatMap(([index, pods]) =>
     index === undefined ? pods : leastAdvancedPods(pods, pods.length - 1),
   );

@@ -62,8 +62,7 @@ export function namespaceController(context: ControllerContext): Controller {
       const again = await ifFound(emptier.empty(namespace, name, signal));
       if (!again) sweeps.enqueue(name, lateObjectsMs);
       const nowMs = context.clock.monotonicMs();
-      const sinceMs = firstCheckMs.get(name) ?? nowMs;
-      firstCheckMs.set(name, sinceMs);
+      const sinceMs = firstCheckMs.getOrInsert(name, nowMs);
       return again && nowMs - sinceMs > stuckAfterMs ? { requeueAfterMs: stuckMs } : again;
     },
     forget: (name) => firstCheckMs.delete(name),

@@ -1,5 +1,4 @@
 import type { Node } from '../../../api/types/core-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 import { isEvicting, readyStatus } from './plan.ts';
 
 /**
@@ -58,7 +57,7 @@ const rateOf = (state: ZoneState, nodes: number, rate: number): number =>
  * stop if all nodes of all zones are unready, because the likely cause is then this controller's network connection.
  */
 export function planEvictions(input: EvictionInput): EvictionPlan {
-  const zones = grouped(input.nodes, zoneOf);
+  const zones = Map.groupBy(input.nodes, zoneOf);
   const plan: EvictionPlan = { mayEvict: new Set(), budgets: new Map() };
   const isBlackout = zoneState(input.nodes.filter(countsForHealth)) === 'full';
   for (const [zone, nodes] of zones) {

@@ -33,8 +33,7 @@ class ServedTypes {
   /** undefined for a group version that the server does not have */
   #get<T>(prefix: string, group: string, version: string): Promise<T | undefined> {
     const path = `${prefix}/${group === '' ? 'api' : `apis/${encodeURIComponent(group)}`}/${encodeURIComponent(version)}`;
-    const known = this.#read.get(path) ?? ifFound(this.#client.request('GET', path));
-    this.#read.set(path, known);
+    const known = this.#read.getOrInsertComputed(path, () => ifFound(this.#client.request('GET', path)));
     return known as Promise<T | undefined>;
   }
 }

@@ -1,7 +1,6 @@
 import { newestSlices } from '../../../api/kinds/resource/newest-slices.ts';
 import { addLists, quantityList, type QuantityList } from '../../../api/meta/quantity-list.ts';
 import type { DeviceRequestAllocationResult, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 
 /** A DRA driver's pool of devices, as its newest ResourceSlices describe it. */
 export interface DevicePool {
@@ -27,11 +26,11 @@ export function devicePools(
   slices: readonly ResourceSlice[],
   claims: readonly ResourceClaim[],
 ): DevicePool[] {
-  const byName = grouped(
+  const byName = Map.groupBy(
     slices.filter(({ spec }) => spec.driver === driver),
     ({ spec }) => spec.pool.name,
   );
-  const used = grouped(
+  const used = Map.groupBy(
     usedDevices(claims).filter((each) => each.driver === driver),
     ({ pool }) => pool,
   );

@@ -78,8 +78,7 @@ export class QuotaUsage implements Source {
    */
   async count(quota: ResourceQuota): Promise<Map<string, Quantity>> {
     const nowMs = this.#context.clock.monotonicMs();
-    const settledMs = this.#settledMs.get(quota) ?? nowMs + secondCheckMs;
-    this.#settledMs.set(quota, settledMs);
+    const settledMs = this.#settledMs.getOrInsertComputed(quota, () => nowMs + secondCheckMs);
     const counted = await this.#countCached(quota);
     if (nowMs >= settledMs) return counted;
     for (const name of exceeding(quantityList(quota.status?.used), counted)) {

@@ -35,8 +35,7 @@ export class FakeInformers extends InformerFactory {
 
   override informer<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, _?: InformerOptions<T>): Informer<T> {
     const id = `${ref.resource}.${ref.group}`;
-    const informer = this.#informers.get(id) ?? new FakeInformer(ref);
-    this.#informers.set(id, informer);
+    const informer = this.#informers.getOrInsertComputed(id, () => new FakeInformer(ref));
     return informer as unknown as Informer<T>;
   }
 

@@ -208,7 +208,7 @@ export class ClusterCache implements ClusterView {
     this.#version++;
     this.#placed.set(uid, name);
     const group = groupKeyOf(pod);
-    if (group !== undefined) this.#groups.set(group, (this.#groups.get(group) ?? new Map()).set(uid, podInfo));
+    if (group !== undefined) this.#groups.getOrInsertComputed(group, () => new Map()).set(uid, podInfo);
     return podInfo;
   }
 

@@ -2,7 +2,6 @@ import { newestSlices } from '../../../api/kinds/resource/newest-slices.ts';
 import { nodeMatchesSelector } from '../../../api/pods/node-selection.ts';
 import type { Node, NodeSelector } from '../../../api/types/core-v1.ts';
 import type { CounterSet, Device, ResourceSlice } from '../../../api/types/resource-v1.ts';
-import { grouped } from '../../../base/grouped.ts';
 
 /** A device with the slice that offers it. */
 export interface OfferedDevice {
@@ -61,7 +60,7 @@ const isKnown = ({ spec }: ResourceSlice): boolean =>
 
 /** Keeps the slices of each pool's newest generation. */
 const newest = (slices: readonly ResourceSlice[]): Map<string, ResourceSlice[]> =>
-  new Map(Array.from(grouped(slices, poolIdOf), ([id, pool]) => [id, newestSlices(pool)]));
+  new Map(Array.from(Map.groupBy(slices, poolIdOf), ([id, pool]) => [id, newestSlices(pool)]));
 
 /** True if names are unique, and devices use only counters that exist. */
 function isConsistent(
@@ -100,8 +99,8 @@ export class OfferedDevices {
 
   constructor(slices: readonly ResourceSlice[]) {
     const known = slices.filter(isKnown);
-    this.#byNode = grouped(known, ({ spec }) => spec.nodeName ?? '');
-    this.#byPool = grouped(known, poolIdOf);
+    this.#byNode = Map.groupBy(known, ({ spec }) => spec.nodeName ?? '');
+    this.#byPool = Map.groupBy(known, poolIdOf);
     this.#newest = newest(slices);
   }
 

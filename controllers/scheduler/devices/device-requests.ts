@@ -85,13 +85,13 @@ function wishOf(
   if (deviceClass === undefined) throw new Error(`${place}: could not retrieve device class ${spec.deviceClassName}`);
   const known = new Map<string, boolean>();
   const selects = (device: OfferedDevice): boolean => {
-    const answer =
-      known.get(device.id) ??
-      (matches(`class ${spec.deviceClassName}`, deviceClass.spec?.selectors, device) &&
+    return known.getOrInsertComputed(
+      device.id,
+      () =>
+        matches(`class ${spec.deviceClassName}`, deviceClass.spec?.selectors, device) &&
         matches(`claim ${keyOf(claim)}`, spec.selectors, device) &&
-        isDeviceAt(device.slice, device.device, node));
-    known.set(device.id, answer);
-    return answer;
+        isDeviceAt(device.slice, device.device, node),
+    );
   };
   const common = { name, names, place, spec, deviceClass, selects };
   if (spec.allocationMode !== 'All') return { ...common, isForAll: false, count: spec.count ?? 1, candidates: devices };

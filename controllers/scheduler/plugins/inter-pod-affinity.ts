@@ -78,8 +78,7 @@ export const interPodAffinityFilter: FilterPlugin<FilterState> = {
     for (const { query, tally } of avoided) if (matchesPod(query, other)) tally.add(node, sign);
     for (const { id, key, query } of ofKind(other, 'refuses')) {
       if (!matchesPod(query, pod)) continue;
-      const tally = forbidden.get(id) ?? new DomainTally(key);
-      forbidden.set(id, tally);
+      const tally = forbidden.getOrInsertComputed(id, () => new DomainTally(key));
       tally.add(node, sign);
     }
   },

@@ -46,7 +46,7 @@ function volumesOn(node: NodeInfo, storage: StorageListers): VolumesByDriver {
 }
 
 const addVolume = (found: VolumesByDriver, driver: string, id: string): void =>
-  void found.set(driver, (found.get(driver) ?? new Set()).add(id));
+  void found.getOrInsertComputed(driver, () => new Set()).add(id);
 
 /** Returns the volumes that are attached, by node. */
 function attachedVolumes({ attachments, volumes }: StorageListers): Map<string, VolumesByDriver> {
@@ -54,8 +54,7 @@ function attachedVolumes({ attachments, volumes }: StorageListers): Map<string, 
   for (const { spec } of attachments.list()) {
     const csi = volumes.get(spec?.source.persistentVolumeName ?? '')?.spec?.csi;
     if (spec === undefined || csi === undefined) continue;
-    const found: VolumesByDriver = byNode.get(spec.nodeName) ?? new Map();
-    byNode.set(spec.nodeName, found);
+    const found = byNode.getOrInsertComputed(spec.nodeName, () => new Map());
     addVolume(found, spec.attacher, csi.volumeHandle);
   }
   return byNode;

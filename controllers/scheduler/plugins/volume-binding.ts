@@ -40,8 +40,7 @@ function usesOf(state: PodVolumes, node: Node): Use[] {
     if (wanted === undefined || (isStatic && volume === undefined)) continue;
     const room = isStatic ? undefined : freeCapacityOn(node, wanted);
     if (room === 'unknown') continue;
-    const use = uses.get(storageClassOf(claim)) ?? { wanted: 0, capacity: 0 };
-    uses.set(storageClassOf(claim), use);
+    const use = uses.getOrInsert(storageClassOf(claim), { wanted: 0, capacity: 0 });
     use.wanted += bytesOf(claim.spec?.resources?.requests?.['storage']);
     // count a driver's free capacity once, because all claims share it. For existing volumes, sum the sizes
     use.capacity = room ? bytesOf(room.capacity) : use.capacity + bytesOf(volume?.spec?.capacity?.['storage']);

@@ -19,8 +19,6 @@ export class StoredObjects {
   }
 
   #of({ resource }: ResourceRef): ObjectCache<KubeObject> {
-    const known = this.#byResource.get(resource) ?? new ObjectCache<KubeObject>();
-    this.#byResource.set(resource, known);
-    return known;
+    return this.#byResource.getOrInsertComputed(resource, () => new ObjectCache<KubeObject>());
   }
 }

@@ -58,18 +58,16 @@ export class Http {
 
   #agentFor(url: URL): Dispatcher {
     const proxy = proxyFor(url);
-    const connect = this.#connect;
+    const connect = { ...this.#connect, allowH2: false };
     // set `proxyTls` only for an HTTPS proxy. Otherwise undici would also speak TLS to a SOCKS proxy
     const proxyTls = /^https:/i.test(proxy ?? '') ? connect : undefined;
     // plain HTTP is not tunneled, because many proxies allow tunnels only to port 443
     const options = { connect, requestTls: connect, proxyTls, proxyTunnel: false };
-    const agent =
-      this.#agents.get(proxy) ??
-      (proxy === undefined
+    return this.#agents.getOrInsertComputed(proxy, () =>
+      proxy === undefined
         ? new Agent({ connect })
-        : new EnvHttpProxyAgent({ ...options, httpProxy: proxy, httpsProxy: '', noProxy: noProxyOf() }));
-    this.#agents.set(proxy, agent);
-    return agent;
+        : new EnvHttpProxyAgent({ ...options, httpProxy: proxy, httpsProxy: '', noProxy: noProxyOf() }),
+    );
   }
 
   async #send(

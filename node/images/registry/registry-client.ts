@@ -68,8 +68,9 @@ export class RegistryClient {
   async #authorize(answer: Answer, refused: string | undefined): Promise<void> {
     const { origin } = answer.url;
     if (this.#authorizations.get(origin) !== refused) return;
-    const renewal = this.#renewals.get(origin) ?? this.#renew(answer).finally(() => this.#renewals.delete(origin));
-    this.#renewals.set(origin, renewal);
+    const renewal = this.#renewals.getOrInsertComputed(origin, () =>
+      this.#renew(answer).finally(() => this.#renewals.delete(origin)),
+    );
     await renewal;
   }
 

@@ -71,8 +71,7 @@ export class ContainerStopper {
   #endOf(id: string): End {
     const known = this.#ends.get(id);
     if (known) return known;
-    let resolve = (): void => {};
-    const ended = new Promise<void>((done) => (resolve = done));
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
     const end = { ended, resolve };
     this.#ends.set(id, end);
     return end;

@@ -142,8 +142,7 @@ export class UsageHistory {
 
   #add({ name, cpuSeconds, memoryBytes }: Sample, nowMs: number): void {
     if (cpuSeconds === undefined || memoryBytes === undefined) return;
-    const series = this.#series.get(keyOf(name)) ?? newSeries(name);
-    this.#series.set(keyOf(name), series);
+    const series = this.#series.getOrInsertComputed(keyOf(name), () => newSeries(name));
     const before = series.cpu;
     series.cpu = { seconds: cpuSeconds, atMs: nowMs };
     series.lastMs = nowMs;

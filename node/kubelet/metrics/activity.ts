@@ -106,8 +106,7 @@ export class KubeletActivity {
     return async (probe, target, kind) => {
       const { name = '', namespace = '', uid = '' } = target.pod.metadata ?? {};
       // look up the counters before the probe runs, so that a slow probe cannot recreate those of a removed pod
-      const counts = this.probes.get(uid) ?? new Counts();
-      this.probes.set(uid, counts);
+      const counts = this.probes.getOrInsertComputed(uid, () => new Counts());
       const outcome = await run(probe, target, kind);
       counts.add({
         container: target.container.name,

@@ -1,4 +1,3 @@
-import { addToGroup } from '../../../base/grouped.ts';
 import { metric, type Labels } from '../../../base/metrics/metrics-text.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { Metric } from '../../cri/stats-types.ts';
@@ -20,7 +19,7 @@ export async function runtimeMetrics(cri: Pick<CriClient, 'call'>, known: Readon
   const byName = new Map<string, Metric[]>();
   for (const { metrics, containerMetrics } of podMetrics) {
     for (const each of [...metrics, ...containerMetrics.flatMap((container) => container.metrics)]) {
-      if (!known.has(each.name)) addToGroup(byName, each.name, each);
+      if (!known.has(each.name)) byName.getOrInsert(each.name, []).push(each);
     }
   }
   return descriptors

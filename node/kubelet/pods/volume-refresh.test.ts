@@ -42,8 +42,7 @@ void t.test('the volumes of a terminating pod are still refreshed, and a failure
 
 void t.test('a hanging refresh blocks no other pod, but delays the removal of its own pod’s folder', async (t) => {
   const { server, setData, valueIn, folderOf } = await startPods(t, 'a', 'b');
-  let release = (): void => {};
-  const hanging = new Promise<void>((resolve) => (release = resolve));
+  const { promise: hanging, resolve: release } = Promise.withResolvers<void>();
   let hangs = 0;
   t.capture(UserNamespaces.prototype, 'giveFiles', async (pod: { metadata: { name: string } }) => {
     if (pod.metadata.name !== 'a') return;

@@ -2,7 +2,6 @@ import { get as httpGet, type OutgoingHttpHeaders, type RequestOptions } from 'n
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { expectServerName } from '../../../base/net/server-name.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -50,11 +49,9 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): Outgoi
   const defaults = { 'User-Agent': `kube-${purpose}/1.37`, Accept: '*/*' };
   const own = new Map<string, string[]>();
   for (const { name, value } of httpHeaders) {
-    addToGroup(
-      own,
-      name.toLowerCase().replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase()),
-      Buffer.from(value).toString('latin1'), // Node.js sends one byte per character, so this sends UTF-8
-    );
+    const canonical = name.toLowerCase().replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase());
+    // Node.js sends one byte per character, so this sends UTF-8
+    own.getOrInsert(canonical, []).push(Buffer.from(value).toString('latin1'));
   }
   const headers: OutgoingHttpHeaders = { ...defaults, ...Object.fromEntries(own) };
   for (const name of [...Object.keys(defaults), 'Host']) if (own.get(name)?.[0] === '') delete headers[name];

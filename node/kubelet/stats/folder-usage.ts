@@ -37,9 +37,7 @@ async function usageOn(path: string, device: number | undefined, seen: Set<numbe
 
 /** Returns the size of a folder on its disk, like `du -x`, or zero if it does not exist. */
 export function folderUsage(path: string): Promise<FolderUsage> {
-  const walk = walks.get(path) ?? usageOn(path, undefined, new Set()).finally(() => walks.delete(path));
-  walks.set(path, walk);
-  return walk;
+  return walks.getOrInsertComputed(path, () => usageOn(path, undefined, new Set()).finally(() => walks.delete(path)));
 }
 
 /** Returns the space and inode usage of a path's file system. Undefined if it fails or does not answer in time. */

@@ -2,7 +2,6 @@
 import { cidrFamily } from '../../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { inKeyOrder, keyOf } from '../../../client/types.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
@@ -79,7 +78,7 @@ class RuleWriter {
 
   /** Adds a rule to a bucket's chain, which packets reach from the table's top-level chain. */
   addToBucket(table: TableName, destination: Destination, bucket: number, rule: string): void {
-    addToGroup(this.#buckets, `${table} ${destination} ${bucket}`, rule);
+    this.#buckets.getOrInsert(`${table} ${destination} ${bucket}`, []).push(rule);
   }
 
   /** Masquerades connections from a pod to itself, so that replies pass through this node. */

@@ -86,10 +86,8 @@ export class RuleBook {
 
   #claim(owner: string, old: RulePart, part: RulePart, changes: Map<string, string | undefined>): void {
     const touch = (container: string, element: string): Map<string, string> => {
-      const all = this.#claims.get(container) ?? new Map<string, Map<string, string>>();
-      this.#claims.set(container, all);
-      const claims = all.get(element) ?? new Map<string, string>();
-      all.set(element, claims);
+      const all = this.#claims.getOrInsertComputed(container, () => new Map<string, Map<string, string>>());
+      const claims = all.getOrInsertComputed(element, () => new Map<string, string>());
       const key = `${container} ${element}`;
       if (!changes.has(key)) changes.set(key, verdictOf(claims));
       return claims;

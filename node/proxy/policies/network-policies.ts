@@ -122,8 +122,10 @@ export class NetworkPolicies {
   async #writeIptables(policies: readonly NetworkPolicy[], view: Omit<PolicyView, 'family'>): Promise<void> {
     this.#hasIptablesRules = true;
     for (const family of this.#tables.keys()) {
-      const tables = this.#iptables.get(family) ?? new IptablesTables(policiesFrame, family, this.#options.log);
-      this.#iptables.set(family, tables);
+      const tables = this.#iptables.getOrInsertComputed(
+        family,
+        () => new IptablesTables(policiesFrame, family, this.#options.log),
+      );
       await tables.apply(policyRulesOfIptables(policies, { ...view, family }));
     }
   }

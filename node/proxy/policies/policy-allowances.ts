@@ -9,7 +9,6 @@ import { mainAndSidecars } from '../../../api/pods/containers.ts';
 import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
 import { inKeyOrder } from '../../../client/types.ts';
 import type { Family } from '../endpoint-places.ts';
@@ -229,7 +228,7 @@ export function allowancesOf(
     if (own.length === 0) continue;
     const allowances = new PolicyReader(policy, own, { ...view, pods }, namespaces).read();
     read.push(allowances);
-    for (const pod of own) addToGroup(selected, pod, allowances);
+    for (const pod of own) selected.getOrInsert(pod, []).push(allowances);
   }
   return {
     policies: read,

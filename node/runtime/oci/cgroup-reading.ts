@@ -89,9 +89,7 @@ export function readCgroup<Q extends Quantity>(
 ): Reading<Q> {
   const texts = new Map<string, string>();
   const textAt = (path: string): string => {
-    const text = texts.get(path) ?? textOrEmpty(path);
-    texts.set(path, text);
-    return text;
+    return texts.getOrInsertComputed(path, () => textOrEmpty(path));
   };
   const values = quantities.map((quantity) => {
     const { v1, v2 } = sources[quantity];

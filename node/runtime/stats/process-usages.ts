@@ -1,6 +1,5 @@
 import { readlink } from 'node:fs/promises';
 import { readNamesOrEmpty, readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { allPids } from '../container/container-processes.ts';
 import { procNumber } from '../../../base/system/proc-number.ts';
 
@@ -33,7 +32,7 @@ export class ProcessUsages {
 
   static async now(): Promise<ProcessUsages> {
     const pids = new Map<string, number[]>();
-    for (const pid of await allPids()) addToGroup(pids, await mountsOf(pid), pid);
+    for (const pid of await allPids()) pids.getOrInsert(await mountsOf(pid), []).push(pid);
     return new ProcessUsages(pids);
   }
 

@@ -44,8 +44,7 @@ export async function joinAttach(
     const stream = streams[name];
     if (stream !== undefined) await sendTo(stream, chunk, clock);
   };
-  let leave = (): void => {};
-  const left = new Promise<void>((resolve) => (leave = resolve));
+  const { promise: left, resolve: leave } = Promise.withResolvers<void>();
   if (error.destroyed) leave();
   else error.once('close', leave);
   if (stdin !== undefined && hasInput) {

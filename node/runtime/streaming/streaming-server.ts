@@ -191,8 +191,7 @@ export class StreamingServer {
 
   async #serveCommand({ wanted, run }: RemoteCommand, socket: Duplex, head: Buffer): Promise<void> {
     const streams: Partial<Record<StreamName, SpdyStream>> = {};
-    let begin = (): void => {};
-    const all = new Promise<void>((resolve) => (begin = resolve));
+    const { promise: all, resolve: begin } = Promise.withResolvers<void>();
     const serving = serveSpdy(socket, head, (stream) => {
       const name = stream.headers.get('streamtype') as StreamName;
       if (!wanted.includes(name) || streams[name] !== undefined) {

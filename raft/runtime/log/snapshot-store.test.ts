@@ -20,8 +20,7 @@ async function* chunksOf(...texts: string[]): AsyncGenerator<Uint8Array> {
 }
 
 async function contentOf(store: SnapshotStore, index: number): Promise<string> {
-  const parts: Uint8Array[] = [];
-  for await (const chunk of (await store.load(index)).chunks) parts.push(chunk);
+  const parts: Uint8Array[] = await Array.fromAsync((await store.load(index)).chunks);
   return Buffer.concat(parts).toString();
 }
 

@@ -79,8 +79,7 @@ export class ToyStateMachine implements StateMachine {
   }
 
   async restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const parts: Uint8Array[] = [];
-    for await (const chunk of chunks) parts.push(chunk);
+    const parts: Uint8Array[] = await Array.fromAsync(chunks);
     await this.duringRestore?.();
     this.#state = JSON.parse(Buffer.concat(parts).toString()) as State;
     this.#state.index = meta.index;

@@ -31,8 +31,7 @@ function recorder(): Seen {
     onUnreachable: (peer: string) => void seen.unreachable.push(peer),
     onPeerUp: () => {},
     async onSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>) {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of chunks) parts.push(chunk);
+      const parts: Uint8Array[] = await Array.fromAsync(chunks);
       seen.snapshots.push({ offer, bytes: Buffer.concat(parts) });
     },
   };

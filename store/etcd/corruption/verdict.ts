@@ -1,4 +1,3 @@
-import { addToGroup } from '../../../base/grouped.ts';
 import { quorumOf } from '../../../raft/core/quorum/majority.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
@@ -22,7 +21,7 @@ export function judge(own: MemberHash, answers: readonly MemberHash[], memberCou
   const groups = new Map<number, string[]>();
   for (const { id, hash, revision, compactRevision } of [own, ...answers]) {
     if (revision !== own.revision || compactRevision !== own.compactRevision) continue;
-    addToGroup(groups, hash, id);
+    groups.getOrInsert(hash, []).push(id);
   }
   const all = [...groups.values()];
   if (all.length === 1) return { kind: 'same', checked: all[0]!.length };

@@ -51,8 +51,7 @@ export class MemberCounts {
 
   probe(kind: string, name: string, good: boolean): void {
     const key = `${kind}/${name}`;
-    const probe = this.#probes.get(key) ?? { kind, name, good: 0, bad: 0, last: good };
-    this.#probes.set(key, probe);
+    const probe = this.#probes.getOrInsert(key, { kind, name, good: 0, bad: 0, last: good });
     probe[good ? 'good' : 'bad']++;
     probe.last = good;
   }

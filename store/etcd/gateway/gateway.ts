@@ -143,9 +143,8 @@ async function streamAnswer(
     lines.push(bytes, bytes.length);
   };
   let begun = false;
-  let onBegun = (): void => {};
   /** resolves when the first line is written, or when the stream ends without any */
-  const beginning = new Promise<void>((resolve) => (onBegun = resolve));
+  const { promise: beginning, resolve: onBegun } = Promise.withResolvers<void>();
   let asked = true;
   const requests =
     method.kind === 'server-stream'

@@ -9,8 +9,7 @@ export async function answerInOrder<Req, Res>(
   max: number,
   answer: (request: Req) => Promise<Res>,
 ): Promise<void> {
-  let fail = (_error: unknown): void => {};
-  const failed = new Promise<never>((_, reject) => (fail = reject));
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   const sendAfter = async (before: Promise<void>, answered: Promise<Res>): Promise<void> => {
     await before;
     stream.send(await answered);

@@ -25,9 +25,7 @@ export async function start(
     await cluster.stop();
   });
   const client = (i: number): TestClient => {
-    const known = clients.get(i) ?? new TestClient(cluster.clientUrl(i));
-    clients.set(i, known);
-    return known;
+    return clients.getOrInsertComputed(i, () => new TestClient(cluster.clientUrl(i)));
   };
   return { cluster, client };
 }

@@ -1,6 +1,5 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { nextTurn } from '../../../base/time/slices.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
@@ -277,7 +276,7 @@ void t.test('a revision with many changes is read in slices, and only the last o
   const revision = store.revision + 1;
   const calls = new Map<Watcher, string[]>();
   recorder.deliver = (watcher, events, upTo, continues) => {
-    addToGroup(calls, watcher, `${events.length} to ${upTo}${continues ? '…' : ''}`);
+    calls.getOrInsert(watcher, []).push(`${events.length} to ${upTo}${continues ? '…' : ''}`);
     return true;
   };
   const synced = watch('k', 'l');

@@ -1,5 +1,4 @@
 import type { Clock } from '../../../base/clock.ts';
-import { addToGroup } from '../../../base/grouped.ts';
 import type { Change } from '../../mvcc/history.ts';
 import type { KeyRange } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
@@ -375,5 +374,5 @@ export class WatchHub {
 
 function addEvent(found: Map<Watcher, StoreEvent[]>, watcher: Watcher, change: Change, revision: number): void {
   // a watcher that starts at a future revision gets no events before that revision (etcd issue 20221)
-  if (revision >= watcher.next && watcher.wants(change)) addToGroup(found, watcher, change.event);
+  if (revision >= watcher.next && watcher.wants(change)) found.getOrInsert(watcher, []).push(change.event);
 }

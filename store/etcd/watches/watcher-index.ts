@@ -47,8 +47,7 @@ export class WatcherIndex<W extends Ranged> {
     if (range.single) addTo(this.#singles, range.start, watcher);
     else if (!isPrefix(range)) this.#others.add(watcher);
     else {
-      const ofShape = this.#prefixes.get(shapeOf(range.start)) ?? new Map<KeyName, Set<W>>();
-      this.#prefixes.set(shapeOf(range.start), ofShape);
+      const ofShape = this.#prefixes.getOrInsertComputed(shapeOf(range.start), () => new Map<KeyName, Set<W>>());
       addTo(ofShape, range.start, watcher);
     }
   }

@@ -267,8 +267,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
     tls: await authority.tlsFor('server'),
   });
   t.teardown(() => server.close());
-  let open = (): void => {};
-  const opened = new Promise<void>((resolve) => (open = resolve));
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
   const gate = createServer((socket) => {
     const on = connect(server.ports[0]!, '127.0.0.1');
     void opened.then(() => socket.pipe(on).pipe(socket));
