@@ -5,15 +5,6 @@ const { accessSync, constants, existsSync } = require('node:fs');
 const { dirname, join, resolve } = require('node:path');
 const { pathToFileURL } = require('node:url');
 
-const oldestNode = '26.10.0';
-const rankOf = (version) => version.split('.').reduce((rank, part) => rank * 1000 + Number.parseInt(part, 10), 0);
-if (rankOf(process.versions.node) < rankOf(oldestNode)) {
-  const found = `this is ${process.version} (${process.execPath})`;
-  process.stderr.write(
-    `kuorum: Node.js ${oldestNode} or later is needed, and ${found}. Install one from https://nodejs.org\n`,
-  );
-  process.exit(1);
-}
 if (process.platform === 'win32') {
   refuse('Windows is not supported. Use WSL2 (`wsl --install`), and install Node.js and Kuorum inside it');
 }

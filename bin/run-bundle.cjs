@@ -16,6 +16,17 @@ const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
 const { isMainThread, workerData } = require('node:worker_threads');
 
+// the command, the library, envtest and the build all load this file before any other code
+const oldestNode = '26.10.0';
+const rankOf = (version) => version.split('.').reduce((rank, part) => rank * 1000 + Number.parseInt(part, 10), 0);
+if (rankOf(process.versions.node) < rankOf(oldestNode)) {
+  const found = `this is ${process.version} (${process.execPath})`;
+  process.stderr.write(
+    `kuorum: Node.js ${oldestNode} or later is needed, and ${found}. Install one from https://nodejs.org\n`,
+  );
+  process.exit(1);
+}
+
 const dist = join(__dirname, '..', 'dist');
 const wholeProgram = join(dist, 'kuorum.cjs');
 /** A small bundle that only prints help texts and versions. */
