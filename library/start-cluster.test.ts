@@ -45,7 +45,8 @@ void t.test('a failed start reports its cause and cleans up, even if its logs ca
   const tmp = withHost(
     t,
     `process.on('message', ({ id, args: [{ dataDir }] }) => {
-      require('node:child_process').execFileSync('mkfifo', [dataDir + '/logs/pipe']);
+      require('node:fs').rmSync(dataDir + '/logs', { recursive: true });
+      require('node:fs').writeFileSync(dataDir + '/logs', 'a file cannot be copied over a folder');
       process.send({ id, error: 'no start; see ' + dataDir + '/logs' });
     });`,
   );

@@ -196,13 +196,6 @@ install_any_kubectl() {
   cp "$work/kubectl/bin/kubectl" "$bin/kubectl"
 }
 
-install_node() {
-  [ -x "$bin/node-$1" ] && return
-  have micromamba || { say "micromamba is not installed; skipping Node.js $1"; return; }
-  micromamba create -qy -p "$bin/../node-$1" -c conda-forge "nodejs=$1"
-  ln -s "../node-$1/bin/node" "$bin/node-$1"
-}
-
 install_prometheus() {
   [ -x "$bin/prometheus" ] && return
   have micromamba || { say "micromamba is not installed; skipping prometheus"; return; }
@@ -323,7 +316,7 @@ for group in "${wanted[@]}"; do
     debian) install_debian "${debian_packages[@]}" ;;
     ci) install_debian "${ci_packages[@]}"; install_any_kubectl ;;
     java) install_debian default-jdk-headless maven ;;
-    systems) install_debian mmdebstrap qemu-system-x86 qemu-user-static; install_node 20; install_node 22; install_node 24; install_node 26 ;;
+    systems) install_debian mmdebstrap qemu-system-x86 qemu-user-static ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
     *) have go || { say "go is not installed; skipping $group"; continue; } ;;&

@@ -92,7 +92,7 @@ export class ResponseOutlet implements Outlet {
   flushHead(): void {
     // Node.js ignores writes to a response that has no body, so it would never send the headers
     if (this.#raw.req.method === 'HEAD') return this.end();
-    // `flushHeaders` of Node.js 20 encodes the headers as UTF-8, which corrupts bytes above 127
+    // `flushHeaders` encodes the headers as UTF-8, which corrupts bytes above 127
     this.#raw.write('', 'latin1');
   }
 

@@ -67,7 +67,7 @@ function maybeRename(from: string, to: string): boolean {
 export function copyFolder(from: string, to: string): void {
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
   try {
-    // always pass a filter: without one, Node.js 22.17 and later do not dereference nested symlinks (nodejs/node 59168)
+    // always pass a filter: without one, Node.js does not dereference nested symlinks (nodejs/node 59168)
     cpSync(from, to, { ...how, filter: (path) => path !== join(from, lostAndFound) });
     chmodSync(to, 0o700);
     for (const name of readdirSync(to, { recursive: true, encoding: 'utf8' })) syncToDisk(join(to, name));

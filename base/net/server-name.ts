@@ -3,7 +3,7 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 
 /**
  * Returns the TLS options for a server whose certificate must have `name`. An IP address is checked but not sent,
- * because TLS forbids it as a server name, and Node.js 26 refuses it.
+ * because TLS forbids it as a server name, and Node.js refuses it.
  */
 export function expectServerName(name: string) {
   if (isIP(name) === 0) return { servername: name };

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# arm64.sh [FOLDER]: a smoke test for arm64. Installs the package on Debian's arm64 Node.js, starts three replicas and
-# kills the leader. qemu emulates only Node.js. Needs root and Linux 6.7 or later, where a user namespace can have its
-# own binfmt_misc.
+# arm64.sh NODE [FOLDER]: a smoke test for arm64. Installs the package with NODE, the `node` program of nodejs.org for
+# arm64, starts three replicas and kills the leader. qemu emulates only Node.js. Needs root and Linux 6.7 or later,
+# where a user namespace can have its own binfmt_misc.
 set -euo pipefail
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
-folder=${1:-$HOME/.cache/kuorum/machines}
+node=$(realpath "${1:?name the node program for arm64}")
+folder=${2:-$HOME/.cache/kuorum/machines}
 system=$folder/arm64
 
 if [ -z "${QEMU_LD_PREFIX:-}" ]; then
@@ -14,12 +15,12 @@ if [ -z "${QEMU_LD_PREFIX:-}" ]; then
   if [ ! -d "$system" ]; then
     mkdir -p "$folder"
     rm -rf --one-file-system "$system.part"
-    mmdebstrap --quiet --variant=extract --architectures=arm64 --include=nodejs trixie "$system.part"
+    mmdebstrap --quiet --variant=extract --architectures=arm64 --include=libstdc++6,libatomic1 trixie "$system.part"
     ln -s usr/lib "$system.part/lib"
     mv "$system.part" "$system"
   fi
   # choose an older CPU, because qemu's default one has pointer authentication, which is very slow to emulate
-  QEMU_CPU=cortex-a72 QEMU_LD_PREFIX=$system exec unshare --map-root-user --mount bash "$0" "$folder"
+  QEMU_CPU=cortex-a72 QEMU_LD_PREFIX=$system exec unshare --map-root-user --mount bash "$0" "$node" "$folder"
 fi
 
 app=$(mktemp -d)
@@ -29,7 +30,7 @@ trap 'rm -rf "$app"' EXIT
 mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
 cat /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
 mkdir "$app/bin"
-ln -s "$system/usr/bin/node" "$app/bin/node"
+ln -s "$node" "$app/bin/node"
 export PATH=$app/bin:$PATH XDG_STATE_HOME=$app/state
 cd "$app"
 [ "$(node -p process.arch)" = arm64 ]

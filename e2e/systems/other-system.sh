@@ -10,7 +10,6 @@
 #   refusing=PROGRAM   the program fails, as nft does on a kernel without its modules
 #   without=PROGRAM    the program is not installed
 #   program=NAME:PATH  the command NAME runs the executable at PATH
-#   node=PATH          the user gets the Node.js at PATH
 #   system=FOLDER      programs come from the root file system in FOLDER; this difference must come first
 # $FLOW replaces first-minutes.sh.
 set -eu
@@ -22,7 +21,7 @@ if [ $$ != 1 ]; then
 fi
 checkout=$(realpath "$1") node=$(command -v node) root='' habits=:
 shift
-for each; do case $each in node=*) node=${each#*=} ;; system=*) root=${each#*=} ;; esac; done
+for each; do case $each in system=*) root=${each#*=} ;; esac; done
 node=$(realpath "$node") home=/home/newcomer id=61234
 PATH=$PATH:/usr/sbin:/sbin
 
@@ -64,7 +63,7 @@ for each; do
     refusing=*) wrap "${each#*=}" 'echo "Error: Could not process rule: No such file or directory" >&2; exit 1' ;;
     without=*) for path in $(type -ap "${each#*=}"); do mount --bind /etc/group "$path"; done ;;
     program=*) each=${each#*=} && ln -s "${each#*:}" "bin/${each%%:*}" ;;
-    node=* | system=*) ;;
+    system=*) ;;
     *) echo "unknown difference: $each" >&2 && exit 2 ;;
   esac
 done

@@ -1,9 +1,9 @@
 /**
  * `npm run systems`: tests Kuorum's main flow as a non-root user on several Debian releases. Each test system has a
  * mount below /var/lib, as if Docker were running. A release is first tested in Linux namespaces on this machine: with
- * crun, with runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2: for a
- * normal run, after a power cut, and with Kuorum as a systemd service. The QEMU part is 10 to 30 times slower. You can
- * speed it up with `--accel kvm`, or skip it with `--no-emulator`.
+ * crun and with runc. Then it boots three times in QEMU with systemd and cgroup v2: for a normal run, after a power
+ * cut, and with Kuorum as a systemd service. The QEMU part is 10 to 30 times slower. You can speed it up with
+ * `--accel kvm`, or skip it with `--no-emulator`.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
@@ -12,14 +12,12 @@ import { scriptFlags } from '../../base/testing/script-flags.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { longTimeoutsYaml } from '../testing/machine-session.ts';
-import { findPeer } from '../../testing/peers.ts';
 import { Emulator } from './emulator.ts';
 import { onOtherSystem } from './other-system.ts';
 
 const { values } = scriptFlags(import.meta.url, {
   options: {
     system: { type: 'string', multiple: true, default: ['bookworm', 'trixie', 'unstable'] },
-    node: { type: 'string', multiple: true, default: ['node-22', 'node-24', 'node-26'] },
     accel: { type: 'string', default: 'tcg' },
     folder: { type: 'string', default: join(homedir(), '.cache', 'kuorum', 'machines') },
     'keep-disk': { type: 'boolean', default: false },
@@ -129,12 +127,7 @@ const sessions = [
 ].slice(values['only-unit'] ? -1 : 0);
 
 async function inNamespaces(release: string, system: string): Promise<void> {
-  const nodes = values.node.flatMap((name) => {
-    const path = name.includes('/') ? name : findPeer(name);
-    if (path === undefined) print(`not tried: ${name} is not installed; run \`npm run peers -- systems\``);
-    return path === undefined ? [] : [`node=${path}`];
-  });
-  for (const difference of ['without=runc', 'without=crun', ...nodes]) {
+  for (const difference of ['without=runc', 'without=crun']) {
     print(`--- ${release}, ${difference}`);
     const { isRight, output } = await onOtherSystem([`system=${system}`, 'docker', difference]);
     print(isRight ? (output.trim().split('\n').at(-1) ?? '') : output);

@@ -19,7 +19,7 @@ const channelOptions = {
   'grpc.max_receive_message_length': 64 * 1024 * 1024,
 };
 
-/** grpc-js sends even an IP address as the TLS server name, which Node.js 26 refuses. This option replaces the name. */
+/** grpc-js sends even an IP address as the TLS server name, which Node.js refuses. This option replaces the name. */
 export const namedLocalhost = { 'grpc.ssl_target_name_override': 'localhost' };
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -177,7 +177,7 @@ export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServe
   });
   const close = async (graceMs = 0): Promise<void> => {
     const closed = mux.stopListening();
-    // on Node.js 24, the callback runs before the calls on injected connections end, so wait for the sockets to close
+    // the callback runs before the calls on injected connections end, so wait for the sockets to close
     server.tryShutdown(() => {});
     await new Promise<void>((resolve) => {
       const cancel = systemClock.after(graceMs, resolve);

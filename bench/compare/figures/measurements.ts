@@ -3,16 +3,15 @@ import type { Comparison } from '../report/comparison.ts';
 
 /** The benchmark runs that supply the figures in the manual. Each key names a file in bench/results. */
 export const measurements = {
-  api: { node: 24, args: 'api --rounds 3' },
-  controllers: { node: 24, args: 'controllers --whole --rounds 3 --nodes 200 --pods 1000 --objects 3000' },
-  'failover-kill': { node: 24, args: 'failover --fault kill --tries 9' },
-  'failover-pause': { node: 24, args: 'failover --fault pause --tries 5' },
-  'failover-cluster': { node: 24, args: 'failover --cluster --tries 9' },
-  start: { node: 24, args: 'start --rounds 3 --runtime auto' },
-  idle: { node: 24, args: 'idle --starts 3 --seconds 20' },
-  'big-store': { node: 24, args: 'store --only 1,000,000 --rounds 3' },
-  store: { node: 24, args: 'store --quick --tls off --rounds 5' },
-  'store-node-20': { node: 20, args: 'store --quick --tls off --rounds 3' },
+  api: 'api --rounds 3',
+  controllers: 'controllers --whole --rounds 3 --nodes 200 --pods 1000 --objects 3000',
+  'failover-kill': 'failover --fault kill --tries 9',
+  'failover-pause': 'failover --fault pause --tries 5',
+  'failover-cluster': 'failover --cluster --tries 9',
+  start: 'start --rounds 3 --runtime auto',
+  idle: 'idle --starts 3 --seconds 20',
+  'big-store': 'store --only 1,000,000 --rounds 3',
+  store: 'store --quick --tls off --rounds 5',
 } as const;
 export type Name = keyof typeof measurements;
 export const names = Object.keys(measurements) as Name[];

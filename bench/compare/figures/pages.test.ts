@@ -16,6 +16,6 @@ void t.test('the figures in the docs match the raw benchmark results', (t) => {
 });
 
 void t.test('each raw file was produced by the command that measurements.ts now lists', (t) => {
-  for (const name of names) t.equal(readRaw(name)?.command, `npm run bench -- ${measurements[name].args}`, name);
+  for (const name of names) t.equal(readRaw(name)?.command, `npm run bench -- ${measurements[name]}`, name);
   t.end();
 });

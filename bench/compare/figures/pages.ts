@@ -36,7 +36,7 @@ function setUp(): string {
   return [
     `- Commit: ${theOnly('commit', of('commit'))}`,
     `- Machine: ${theOnly('machine', of('machine'))}, Linux`,
-    `- Node.js: ${[...new Set(of('node'))].join(', or, in tables that say so, ')}`,
+    `- Node.js: ${theOnly('version of Node.js', of('node'))}`,
     `- Compared with: ${version('etcd')} and ${version('Kubernetes')}`,
   ].join('\n');
 }

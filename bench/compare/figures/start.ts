@@ -4,14 +4,12 @@
  * after an interruption. With `-- --pages` it measures nothing, and only updates those two files.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { scriptFlags } from '../../../base/testing/script-flags.ts';
 import { sleep } from '../../../base/clock.ts';
 import { thisHardware } from '../../report/bench-result.ts';
-import { versionOf } from '../../run/run-bench.ts';
-import { realProgram } from '../api/control-plane.ts';
 import { type Comparison, saveComparison } from '../report/comparison.ts';
 import { type Name, type RawFile, measurements, names, rawPath, readRaw } from './measurements.ts';
 import { pages, withFigures } from './pages.ts';
@@ -36,23 +34,19 @@ async function untilIdle(): Promise<number> {
 }
 
 async function measure(name: Name, commit: string): Promise<void> {
-  const { node, args } = measurements[name];
-  const program = process.version.startsWith(`v${node}.`) ? process.execPath : realProgram(`node-${node}`);
-  const command = `npm run bench -- ${args}`;
+  const command = `npm run bench -- ${measurements[name]}`;
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-figures-'));
   try {
-    symlinkSync(program, join(folder, 'node'));
-    const env = { ...process.env, PATH: `${folder}${delimiter}${process.env['PATH']}` };
     const out = join(folder, 'result.json');
     const busyPercent = await untilIdle();
-    console.log(`Node.js ${node}: ${command}`);
-    execFileSync('npm', [...command.split(' ').slice(1), '--out', out], { env, stdio: 'inherit' });
+    console.log(command);
+    execFileSync('npm', [...command.split(' ').slice(1), '--out', out], { stdio: 'inherit' });
     const measured = JSON.parse(readFileSync(out, 'utf8')) as Comparison;
     const raw: RawFile = {
       command,
       commit,
       machine: thisHardware(),
-      node: versionOf(program),
+      node: process.version,
       busyPercent,
       ...measured,
     };

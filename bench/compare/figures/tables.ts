@@ -16,28 +16,25 @@ const oneWatcher = 'changes for one of 1,000 watchers, 64 in flight';
 const bigStore = '1,000,000 keys of 256 B';
 const outage = 'ms without writes';
 
-const store = (file: Name): Table => ({
-  upstream: 'etcd',
-  rows: [
-    rate(file, 'first 3,000 puts, 1 in flight'),
-    rate(file, 'first 3,000 puts, 16 in flight'),
-    rate(file, 'puts, 1 in flight'),
-    rate(file, manyPuts),
-    rate(file, 'linearizable gets, 128 in flight'),
-    rate(file, 'serializable gets, 128 in flight'),
-    rate(file, 'transactions, 64 in flight'),
-    rate(file, 'ranges of 100 keys, 32 in flight'),
-    rate(file, 'watch events of 1,000 keys, 64 in flight'),
-    ['p99 of puts at 2,000 a second, ms', file, manyPuts, 'p99 ms at 2000 a second'],
-    ['CPU time of all members per put, µs', file, manyPuts, 'CPU µs'],
-    ["our leader's busiest thread and etcd's whole leader, µs per put", file, manyPuts, 'µs: thread / leader'],
-  ],
-});
-
 /** The benchmark tables in the docs, keyed by the NAME in `<!-- figures: NAME -->`. */
 export const tables: Readonly<Record<string, Table>> = {
-  store: store('store'),
-  'store on Node.js 20': store('store-node-20'),
+  store: {
+    upstream: 'etcd',
+    rows: [
+      rate('store', 'first 3,000 puts, 1 in flight'),
+      rate('store', 'first 3,000 puts, 16 in flight'),
+      rate('store', 'puts, 1 in flight'),
+      rate('store', manyPuts),
+      rate('store', 'linearizable gets, 128 in flight'),
+      rate('store', 'serializable gets, 128 in flight'),
+      rate('store', 'transactions, 64 in flight'),
+      rate('store', 'ranges of 100 keys, 32 in flight'),
+      rate('store', 'watch events of 1,000 keys, 64 in flight'),
+      ['p99 of puts at 2,000 a second, ms', 'store', manyPuts, 'p99 ms at 2000 a second'],
+      ['CPU time of all members per put, µs', 'store', manyPuts, 'CPU µs'],
+      ["our leader's busiest thread and etcd's whole leader, µs per put", 'store', manyPuts, 'µs: thread / leader'],
+    ],
+  },
   'big store': {
     upstream: 'etcd',
     rows: [

@@ -30,7 +30,7 @@ const applets =
 /** Fills `folder` with a static busybox, so that it can serve as the only layer of an image. */
 export async function busyboxLayer(folder: string): Promise<string> {
   for (const name of ['bin', 'tmp', 'etc', 'dev', 'proc', 'sys']) await mkdir(join(folder, name), { recursive: true });
-  // `cp` of Node.js 24 would keep the file's owner, who is `nobody` in a user namespace
+  // Node.js's `cp` would keep the file's owner, who is `nobody` in a user namespace
   await writeFile(join(folder, 'bin', 'busybox'), readFileSync('/bin/busybox'), { mode: 0o755 });
   for (const applet of applets.split(' ')) await symlink('busybox', join(folder, 'bin', applet));
   await writeFile(join(folder, 'etc', 'passwd'), 'root:x:0:0::/:/bin/sh\napp:x:100:101::/tmp:/bin/sh\n');
