@@ -25,3 +25,17 @@ void t.test('prepareMissingFolders adds a folder, wherever the cluster keeps its
   }
   t.end();
 });
+
+void t.test('a node sees a file that the machine replaces in a subfolder, and a new subfolder', { skip }, (t) => {
+  const top = realpathSync(t.testdir({ opt: { 'my app': { file: 'old ' } }, machine: {}, folder: {} }));
+  const folder = join(top, 'folder');
+  const script = [
+    'mount --bind ../opt ../machine',
+    ...prepareMissingFolders([join(top, 'opt', 'cni')], [], folder),
+    'cd ..; cat "opt/my app/file"',
+    'echo new > "machine/my app/next"; mv "machine/my app/next" "machine/my app/file"; mkdir machine/later',
+    'cat "opt/my app/file"; ls -d opt/later',
+  ];
+  t.hasStrict(inMountNamespace(script.join('\n'), folder), { stderr: '', stdout: 'old new\nopt/later\n' });
+  t.end();
+});

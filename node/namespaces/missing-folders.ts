@@ -7,6 +7,7 @@ import {
   realpathSync,
   symlinkSync,
   writeFileSync,
+  type Dirent,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -16,30 +17,35 @@ import { isBelow, type MachineMount } from './machine-mounts.ts';
 const escaped = (path: string): string =>
   path.replace(/[ \t\n\\#]/g, (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`);
 
-/**
- * Creates a mount point in `copy` for each entry of `parent`, and returns the lines of an fstab that mount the entries
- * there.
- */
-const mountPointsFor = (parent: string, copy: string): string[] =>
-  readdirSync(parent, { withFileTypes: true }).flatMap((entry) => {
-    const source = join(parent, entry.name);
+/** Creates a mount point or a symlink in `copy` for each entry. */
+function copyEntries(entries: readonly Dirent[], copy: string): void {
+  for (const entry of entries) {
     const place = join(copy, entry.name);
-    if (entry.isSymbolicLink()) {
-      symlinkSync(readlinkSync(source), place);
-      return [];
-    }
-    if (entry.isDirectory()) mkdirSync(place, { recursive: true });
+    if (entry.isSymbolicLink()) symlinkSync(readlinkSync(join(entry.parentPath, entry.name)), place);
+    else if (entry.isDirectory()) mkdirSync(place, { recursive: true });
     else writeFileSync(place, '');
-    return [`${escaped(source)} ${escaped(place)} none rbind,nofail\n`];
-  });
+  }
+}
+
+/** Returns an fstab that mounts the entries on those of the same names in `view`. */
+const fstabFor = (entries: readonly Dirent[], view: string): string =>
+  entries
+    .map(
+      ({ parentPath, name }) => `${escaped(join(parentPath, name))} ${escaped(join(view, name))} none rbind,nofail
+`,
+    )
+    .join('');
 
 /**
  * Returns mount commands that add those `wanted` folders that this machine lacks. Writes helper files to `folder`.
  * Run the commands from `folder` inside a mount namespace, so that the machine stays unchanged.
  *
- * Normally, an overlay mount on the parent adds the missing folder. But an overlay hides mounts below the parent, such
- * as Docker's in /var/lib, and the kernel refuses such an overlay in a user namespace. It also refuses an overlay of
- * two nested folders, as with `folder` in /opt. In both cases, we rebuild the parent from bind mounts of its entries.
+ * Normally, an overlay mount on the parent adds the missing folder. An overlay may keep showing a file that the machine
+ * has replaced, so the parent's subfolders are bind-mounted on top of it.
+ *
+ * The kernel refuses an overlay in a user namespace if there are mounts below the parent, such as Docker's in /var/lib.
+ * It also refuses an overlay of two nested folders, as with `folder` in /opt. In both cases, we rebuild the parent from
+ * bind mounts alone.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],
@@ -57,10 +63,15 @@ export function prepareMissingFolders(
       chmodSync(path, 0o755);
     }
     const quoted = shellQuote(parent);
-    if (![realpathSync(copy), ...mounts.map(({ path }) => path)].some((path) => isBelow(path, parent))) {
-      return [`mount -t overlay -o lowerdir=${name}:${quoted} overlay ${quoted}`];
-    }
-    writeFileSync(`${copy}.fstab`, mountPointsFor(parent, copy).join(''));
-    return [`mount --all --fstab ${name}.fstab`, `mount --rbind ${name} ${quoted}`];
+    const entries = readdirSync(parent, { withFileTypes: true });
+    const hasOverlay = ![realpathSync(copy), ...mounts.map(({ path }) => path)].some((path) => isBelow(path, parent));
+    if (!hasOverlay) copyEntries(entries, copy);
+    const bound = entries.filter((entry) => (hasOverlay ? entry.isDirectory() : !entry.isSymbolicLink()));
+    writeFileSync(`${copy}.fstab`, fstabFor(bound, copy));
+    return [
+      ...(hasOverlay ? [`mount -t overlay -o lowerdir=${name}:${quoted} overlay ${name}`] : []),
+      `mount --all --fstab ${name}.fstab`,
+      `mount --rbind ${name} ${quoted}`,
+    ];
   });
 }
