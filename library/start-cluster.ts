@@ -79,6 +79,8 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
     if (manifests.some((manifest) => manifest === undefined))
       throw new TypeError('apply() needs objects or paths, but an argument is undefined');
     if (manifests.some(Array.isArray)) throw new TypeError('apply() takes no array. Write apply(...manifests)');
+    if (manifests.some((manifest) => manifest instanceof URL))
+      throw new TypeError('apply() takes no URL. Pass a path, such as fileURLToPath(url)');
     await this.#host.call('apply', manifests.map(absolute));
   }
 

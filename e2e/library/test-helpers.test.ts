@@ -114,6 +114,7 @@ void t.test('the library reports wrong options and invalid objects', async (t) =
   await t.rejects(cluster.apply(deploymentOf('web', { hostnam: 'a' })), unknownField);
   await t.rejects(cluster.apply({ ...web, kind: 'Deploy' }), { code: 404, reason: 'NotFound' });
   await t.rejects(cluster.apply([web]), /takes no array/);
+  await t.rejects(cluster.apply(new URL('file:///web.yaml')), /takes no URL/);
 
   await t.test('misspelt options and fields, and an ignored status, cause warnings', async (t) => {
     t.strictSame(await warned(cluster.waitFor(web, {}, { timeout: 1 } as object)), [

@@ -110,6 +110,9 @@ function podTopologySpread(args: Section): ConfiguredPlugin {
       maxSkew: each.integer('maxSkew', 0, 1),
       topologyKey: each.text('topologyKey', ''),
       whenUnsatisfiable: each.oneOf('whenUnsatisfiable', ['DoNotSchedule', 'ScheduleAnyway', ''] as const, ''),
+      minDomains: each.integer('minDomains', 1),
+      nodeAffinityPolicy: each.oneOf('nodeAffinityPolicy', ['Honor', 'Ignore'] as const, 'Honor'),
+      nodeTaintsPolicy: each.oneOf('nodeTaintsPolicy', ['Honor', 'Ignore'] as const, 'Ignore'),
     };
     if (constraint.maxSkew === 0) each.fail('maxSkew', 'must be greater than 0');
     if (constraint.topologyKey === '') each.fail('topologyKey', 'can not be empty');

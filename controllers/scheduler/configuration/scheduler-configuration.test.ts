@@ -97,6 +97,17 @@ void t.test('zero values of leaderElection stand for the defaults', (t) => {
   t.end();
 });
 
+void t.test('a default spread constraint may have minDomains and node policies', (t) => {
+  const readWith = (fields: string) => () => {
+    const constraint = `{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, ${fields} }`;
+    const args = `{ defaultingType: List, defaultConstraints: [${constraint}] }`;
+    read(`profiles: [{ pluginConfig: [{ name: PodTopologySpread, args: ${args} }] }]`);
+  };
+  t.doesNotThrow(readWith('minDomains: 3, nodeAffinityPolicy: Ignore, nodeTaintsPolicy: Honor'));
+  t.throws(readWith('nodeTaintsPolicy: Honour'), /nodeTaintsPolicy: must be Honor or Ignore/);
+  t.end();
+});
+
 void t.test('addedAffinity is decoded and validated at the start', (t) => {
   const profileWith = (affinity: string) =>
     read(`profiles: [{ pluginConfig: [{ name: NodeAffinity, args: { addedAffinity: { ${affinity} } } }] }]`).scheduling
