@@ -13,7 +13,6 @@ import (
 	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -125,22 +124,22 @@ func environment() *envtest.Environment {
 func TestOperator(t *testing.T) {
 	env := environment()
 	c := start(t, env)
-	ctx := context.Background()
+	ctx := t.Context()
 
 	eventually(t, "the validating webhook refuses", func() error {
-		err := c.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "empty", Namespace: "default"}})
+		err := c.Create(ctx, &corev1.ConfigMap{Name: "empty", Namespace: "default"})
 		if err == nil || !strings.Contains(err.Error(), `denied the request: no data`) {
 			return fmt.Errorf("answered %v", err)
 		}
 		return nil
 	})
-	full := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "full", Namespace: "default"}, Data: map[string]string{"a": "b"}}
+	full := &corev1.ConfigMap{Name: "full", Namespace: "default", Data: map[string]string{"a": "b"}}
 	must(t, "create", c.Create(ctx, full))
 	if full.Labels["seen"] != "yes" {
 		t.Errorf("the mutating webhook was not called: %v", full.Labels)
 	}
 
-	shirt := &Shirt{ObjectMeta: metav1.ObjectMeta{Name: "red", Namespace: "default"}, Spec: ShirtSpec{Color: "red"}}
+	shirt := &Shirt{Name: "red", Namespace: "default", Spec: ShirtSpec{Color: "red"}}
 	must(t, "a custom resource", c.Create(ctx, shirt))
 	eventually(t, "the controller reconciles", func() error {
 		if err := c.Get(ctx, client.ObjectKeyFromObject(shirt), shirt); err != nil || !shirt.Status.Washed {
@@ -155,7 +154,7 @@ func TestOperator(t *testing.T) {
 	if colour, _, _ := unstructured.NestedString(other.Object, "spec", "colour"); colour != "red" {
 		t.Errorf("the conversion webhook was not called: %v", other.Object)
 	}
-	bad := &Shirt{ObjectMeta: metav1.ObjectMeta{Name: "bad", Namespace: "default"}, Spec: ShirtSpec{Color: "none"}}
+	bad := &Shirt{Name: "bad", Namespace: "default", Spec: ShirtSpec{Color: "none"}}
 	if err := c.Create(ctx, bad); !apierrors.IsInvalid(err) {
 		t.Errorf("the schema does not hold: %v", err)
 	}
@@ -170,13 +169,13 @@ func TestUsers(t *testing.T) {
 	admin, err := env.Start()
 	must(t, "Start", err)
 	defer func() { must(t, "Stop", env.Stop()) }()
-	ctx := context.Background()
+	ctx := t.Context()
 
 	user, err := env.AddUser(envtest.User{Name: "ada", Groups: []string{"system:masters"}}, nil)
 	must(t, "AddUser", err)
 	c, err := client.New(user.Config(), client.Options{})
 	must(t, "client", err)
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p", Namespace: "default"}}
+	pod := &corev1.Pod{Name: "p", Namespace: "default"}
 	pod.Spec.Containers = []corev1.Container{{Name: "c", Image: "i"}}
 	must(t, "pod", c.Create(ctx, pod))
 	seconds := map[string]int64{}
@@ -203,9 +202,8 @@ func TestUsers(t *testing.T) {
 		t.Errorf("kubectl says %q %v", out, stderr)
 	}
 
-	existing := true
 	second := environment()
-	second.UseExistingCluster, second.Config = &existing, admin
+	second.UseExistingCluster, second.Config = new(true), admin
 	second.WebhookInstallOptions = envtest.WebhookInstallOptions{}
 	_, err = second.Start()
 	must(t, "Start with an existing cluster", err)
@@ -222,10 +220,10 @@ func TestSideBySide(t *testing.T) {
 	c, err := client.New(one.Config, client.Options{})
 	must(t, "client", err)
 	key := client.ObjectKey{Name: "only-here"}
-	must(t, "create", c.Create(context.Background(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}))
+	must(t, "create", c.Create(t.Context(), &corev1.Namespace{Name: key.Name}))
 	c, err = client.New(two.Config, client.Options{})
 	must(t, "client", err)
-	if err := c.Get(context.Background(), key, &corev1.Namespace{}); !apierrors.IsNotFound(err) {
+	if err := c.Get(t.Context(), key, &corev1.Namespace{}); !apierrors.IsNotFound(err) {
 		t.Errorf("the environments are not apart: %v", err)
 	}
 }

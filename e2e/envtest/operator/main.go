@@ -93,10 +93,10 @@ func (r reconciler) Reconcile(ctx context.Context, req reconcile.Request) (recon
 	if err := r.Get(ctx, req.NamespacedName, site); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: site.GetName(), Namespace: site.GetNamespace()}}
+	deployment := &appsv1.Deployment{Name: site.GetName(), Namespace: site.GetNamespace()}
 	if _, err := controllerutil.CreateOrUpdate(ctx, r.Client, deployment, func() error {
-		labels, replicas := map[string]string{"site": site.GetName()}, replicasOf(site)
-		deployment.Spec.Replicas = &replicas
+		labels := map[string]string{"site": site.GetName()}
+		deployment.Spec.Replicas = new(replicasOf(site))
 		deployment.Spec.Selector = &metav1.LabelSelector{MatchLabels: labels}
 		deployment.Spec.Template.Labels = labels
 		if len(deployment.Spec.Template.Spec.Containers) == 0 {
