@@ -13,7 +13,7 @@ kubebuilder=$1
 
 webhook=internal/webhook/v1/book_webhook.go
 sed -i \
-  -e 's|// TODO(user): fill in your defaulting logic.|if obj.Spec.Foo == nil { text := "default"; obj.Spec.Foo = \&text }|' \
+  -e 's|// TODO(user): fill in your defaulting logic.|if obj.Spec.Foo == nil { obj.Spec.Foo = new("default") }|' \
   -e 's|// TODO(user): fill in your validation logic upon object creation.|if *obj.Spec.Foo == "bad" { return nil, errors.New("foo is bad") }|' \
   -e 's|^	"context"$|	"context"\n	"errors"|' "$webhook"
 sed -i \
