@@ -28,7 +28,7 @@ const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string
     needs: ['python3'],
     async prepare(t, folder) {
       await runs(t, folder, 'python3', ['-m', 'venv', 'venv']);
-      await runs(t, folder, 'venv/bin/pip', ['install', '-q', 'kubernetes']);
+      await runs(t, folder, 'venv/bin/pip', ['install', '-q', 'kubernetes>=37.0.3']);
       return ['venv/bin/python', 'calls.py'];
     },
   },
@@ -44,7 +44,7 @@ const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string
     needs: ['go'],
     async prepare(t, folder) {
       renameSync(join(folder, 'calls.go.txt'), join(folder, 'calls.go'));
-      const build = 'go mod init calls && go get k8s.io/client-go@v0.37.2 && go mod tidy && go build -trimpath';
+      const build = 'go mod init calls && go get k8s.io/client-go@v0.38.0 && go mod tidy && go build -trimpath';
       await runs(t, folder, 'sh', ['-c', build], { CGO_ENABLED: '0' });
       return ['./calls'];
     },
