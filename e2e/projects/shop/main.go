@@ -12,7 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
@@ -89,7 +89,7 @@ func askAll(ctx context.Context) ([]string, error) {
 		}
 		asked = append(asked, strings.Split(address, ":")[0])
 	}
-	sort.Strings(asked)
+	slices.Sort(asked)
 	return asked, nil
 }
 
