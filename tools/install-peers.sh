@@ -305,7 +305,7 @@ install_hydrophone() {
   go_build "$folder" conformance-runner "$runner"
 }
 
-all=(debian java systems etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone operators)
+all=(debian systems etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone operators)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
 [ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc)
@@ -315,7 +315,6 @@ for group in "${wanted[@]}"; do
   case $group in
     debian) install_debian "${debian_packages[@]}" ;;
     ci) install_debian "${ci_packages[@]}"; install_any_kubectl ;;
-    java) install_debian default-jdk-headless maven ;;
     systems) install_debian mmdebstrap qemu-system-x86 qemu-user-static ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
