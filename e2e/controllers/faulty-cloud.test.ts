@@ -45,6 +45,28 @@ void t.test('--check-provider fails, and names the call with the mistake', async
   }
 });
 
+void t.test('a provider in TypeScript that needs a compiler loads too', async (t) => {
+  const provider = `let status;
+    const ensure = () => (status = { ingress: [{ ip: '192.0.2.1' }] });
+    export default { name, loadBalancers: { ensure, get: () => status, update() {}, delete() { status = undefined; } } };`;
+  const sources = {
+    'enum.mts': `enum Name { own = 'mine' }; const name = Name.own; ${provider}`,
+    'no-extension.mts': `import { name } from './name'; ${provider}`,
+    'type-as-value.mts': `import { Name } from './name.ts'; const name: Name = 'mine'; ${provider}`,
+    'commonjs.ts': `const name = 'mine'; ${provider}`,
+  };
+  const name = "export const name = 'mine'; export type Name = string;";
+  const project = t.testdir({ ...sources, 'name.ts': name, 'package.json': '{ "type": "commonjs" }' });
+  for (const file of Object.keys(sources)) {
+    const outcome = await kuorum([
+      'cloud-controller-manager',
+      `--cloud-provider=${join(project, file)}`,
+      '--check-provider',
+    ]);
+    t.hasStrict(outcome, { code: 0, stderr: '' }, file);
+  }
+});
+
 void t.test('a command fails if its event loop runs empty before it has finished', async (t) => {
   // without its listener, the provider's call stays pending, like any promise that a command awaits in vain
   const onlyOwn = "process.off('beforeExit', process.listeners('beforeExit').find((each) => /settles/.test(each)))";
