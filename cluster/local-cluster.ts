@@ -9,6 +9,7 @@ import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
 import { isCutOff, setCutOff } from './processes/faults/cut-off.ts';
 import { allReplicas, fleetName, isOfCluster, type Layout } from './state/layout/layout.ts';
+import { readKubeletConfiguration } from './state/layout/kubelet-configuration.ts';
 import { findState, loadState } from './state/layout/state.ts';
 import type { ReportProgress } from './members/set-aside.ts';
 import { clockWarning } from './state/pki/cluster-pki.ts';
@@ -17,7 +18,7 @@ import { haltsFile, isInFleet, setHalt, type Halt } from './processes/fleet.ts';
 import { checkRunFiles, everyComponent, linesOfLastRun, stateOf, type ComponentState } from './processes/processes.ts';
 import { startComponent } from './processes/real-nodes.ts';
 import { endLostNamespaces, stopComponents } from './processes/stop-components.ts';
-import { checkConfig } from './plan/check-config.ts';
+import { checkConfig, checkReplicaSettings } from './plan/check-config.ts';
 import { checkKeys, checkKeysOfRunning } from './plan/check-keys.ts';
 import { observe } from './plan/observe.ts';
 import { layoutDuring, plan, type Plan } from './plan/plan.ts';
@@ -85,8 +86,11 @@ export class Cluster {
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
     const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
     const observed = observe(layout, layout);
-    if (layout.replicas.length > 1 && layout.replicas.some(({ name }) => observed.outdated.includes(name)))
-      await checkKeysOfRunning(layout, layout);
+    readKubeletConfiguration(layout.config); // throws if a kubelet of this version would refuse it
+    if (layout.replicas.some(({ name }) => observed.outdated.includes(name))) {
+      await checkReplicaSettings(layout.config);
+      if (layout.replicas.length > 1) await checkKeysOfRunning(layout, layout);
+    }
     return planUpgrade(layout, observed, { leader, reached, voting: await votingInStore(layout), allowsOutage });
   }
 

@@ -56,6 +56,20 @@ async function checkApiAddress({ apiServer: { address }, nodes, network }: Clust
     throw new UserError(`apiServer.address ${address} is not an address of this machine (${code})`);
 }
 
+/** Refuses files and settings that a replica of this version could not load. */
+export async function checkReplicaSettings(config: ClusterConfig): Promise<void> {
+  if (config.schedulerConfig !== '') readSchedulerFile(config.schedulerConfig, 'schedulerConfig');
+  if (config.apiServer.runtimeConfig.length > 0) {
+    const { readRuntimeConfig } = await import('../../apiserver/registry/runtime-config.ts');
+    readRuntimeConfig(config.apiServer.runtimeConfig);
+  }
+  if (config.cloud !== 'local' && config.cloud !== 'external') {
+    // without a working provider, new nodes would never accept pods
+    const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
+    await loadProvider(config.cloud);
+  }
+}
+
 /** Refuses settings that do not work in a cluster of several machines. */
 export function checkCanLink({ config, fleet }: Layout): void {
   requireOwnStore(config, 'a cluster of several machines', 'Use a cluster without store.endpoints');
@@ -115,11 +129,6 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   const lastOfGroups = Math.max(0, ...config.nodes.groups.flatMap(({ nodes }) => nodes.map(([, last]) => last)));
   if (lastOfGroups > count && config.machines === undefined)
     say(`nodes.groups names node-${lastOfGroups}, but the cluster has ${counted(count, 'node')}`);
-  if (config.schedulerConfig !== '') readSchedulerFile(config.schedulerConfig, 'schedulerConfig');
-  if (config.apiServer.runtimeConfig.length > 0) {
-    const { readRuntimeConfig } = await import('../../apiserver/registry/runtime-config.ts');
-    readRuntimeConfig(config.apiServer.runtimeConfig);
-  }
   const hasMoreNodes = existing !== undefined && count > existing.config.nodes.count;
   if (hasMoreNodes || !isDeepStrictEqual(existing?.config.network, config.network)) checkNetworks(config);
   checkIpv6(config.network);
@@ -129,11 +138,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
         'Add `--runtime simulated`',
     );
   }
-  if (config.cloud !== 'local' && config.cloud !== 'external') {
-    // without a working provider, new nodes would never accept pods
-    const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
-    await loadProvider(config.cloud);
-  }
+  await checkReplicaSettings(config);
   // check an explicitly named runtime only for a new cluster, or if it replaces another runtime
   const isNew = existing?.config.nodes.runtime !== runtime;
   if (isNew && count > 0 && runtime !== 'auto') await chooseRuntime(runtime);

@@ -42,7 +42,10 @@ else {
     const timeouts = { heartbeat: '500ms', election: '5s', lease: '60s', nodeGracePeriod: '5m' };
     // the running node must see the new installation, even in a folder that nodes hide, such as /tmp
     const nodes = { count: 1, runtime: 'oci', readablePaths: [resolve('.')] };
-    writeFileSync(file, JSON.stringify({ port: cluster.port, nodes, timeouts }));
+    const schedulerConfig = join(folder, 'scheduler.json');
+    const scheduler = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' };
+    writeFileSync(schedulerConfig, JSON.stringify(scheduler));
+    writeFileSync(file, JSON.stringify({ port: cluster.port, nodes, timeouts, schedulerConfig }));
     await old('up', '--detach', '--file', file);
     await cluster.kubectl(['create', 'deployment', 'web', '--image=kuorum.dev/hello']);
     await cluster.kubectl(['rollout', 'status', 'deployment/web']);
@@ -58,6 +61,9 @@ else {
       stderr: /Nothing was changed: .* would leave too few replicas running/,
     });
     await old('start', follower);
+    writeFileSync(schedulerConfig, JSON.stringify({ ...scheduler, unknown: true }));
+    t.match(await cluster.tryRun('upgrade'), { code: 1, stdout: /^$/, stderr: /scheduler\.json/ });
+    writeFileSync(schedulerConfig, JSON.stringify(scheduler));
 
     const writer = countingWriter(cluster.kubeconfig, 'counter', 1000);
     t.teardown(() => Promise.allSettled([writer.stop()]));

@@ -78,7 +78,7 @@ export function checkNodesSeeProgram(layout: Layout): void {
     if (!hidden) continue;
     throw new UserError(
       `Nothing was changed: ${name} cannot see the current ${hidden}. Run \`kuorum down\` and \`kuorum up\`, which ` +
-        'restarts all containers, or install Kuorum and Node.js outside of /tmp, /run, /opt and /var/lib',
+        'restarts all containers, or install Kuorum and Node.js in a new folder below your home folder',
     );
   }
 }
