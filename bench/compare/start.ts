@@ -29,7 +29,7 @@ const names = Object.keys(benchmarks).join(', ');
 if (file === undefined) refuseUsage(`there is no benchmark "${name}". Choose one of ${names}`);
 if (!isNamed && process.argv.includes('--help')) console.log(`npm run bench -- NAME runs one of ${names}.\n`);
 // only the benchmarks of `npm run figures` support `--out`. For the others it stays in argv, so their parser rejects it
-const isOfFigures = Object.values(measurements).some(({ args }) => args.startsWith(`${name} `));
+const isOfFigures = Object.values(measurements).some((args) => args.startsWith(`${name} `));
 const outAt = process.argv.indexOf('--out');
 if (outAt > 0 && isOfFigures)
   process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1] ?? refuseUsage('--out needs a file');

@@ -57,6 +57,11 @@ export async function decompressed(source: Readable): Promise<Readable> {
 /** Converts an error caused by damaged data to one that users understand. */
 export function asDecompressionError(error: unknown): unknown {
   const { code, message } = error as { code?: unknown; message: string };
+  if (code === 'ZSTD_error_frameParameter_windowTooLarge')
+    return new ImageError(
+      'too-large',
+      'zstd data that needs over 128 MiB of memory to decompress; compress it without --long',
+    );
   const isOfData = typeof code === 'string' && /^(Z_|ZSTD_)/.test(code);
   return isOfData ? new ImageError('invalid', `damaged compressed data: ${message}`, { cause: error }) : error;
 }

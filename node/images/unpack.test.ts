@@ -100,7 +100,7 @@ void t.test(
     source.destroy();
     // a frame that demands a decompression window of 1 TB
     const greedy = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 30 << 3, 1, 0, 0, ...Buffer.alloc(30)]);
-    await t.rejects(unpack(greedy, await folderIn(root, 'greedy')), { code: /^invalid$/ });
+    await t.rejects(unpack(greedy, await folderIn(root, 'greedy')), { code: /^too-large$/ });
   },
 );
 
