@@ -43,7 +43,8 @@ export default function myProvider({ services, log }: ProviderContext): CloudPro
         return ip === undefined ? undefined : statusOf(ip);
       },
       async ensure(service) {
-        const ip = given.getOrInsertComputed(keyOf(service), () => choose(service));
+        const ip = given.get(keyOf(service)) ?? choose(service);
+        given.set(keyOf(service), ip);
         log.info({ service: keyOf(service), ip }, 'load balancer');
         return statusOf(ip);
       },
