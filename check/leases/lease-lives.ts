@@ -22,9 +22,7 @@ interface Life {
 
 function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> {
   const lives = new Map<LeaseName, Life>();
-  const lifeOf = (lease: LeaseName): Life => {
-    return lives.getOrInsert(lease, { grants: 0, revokedFrom: Infinity });
-  };
+  const lifeOf = (lease: LeaseName): Life => lives.getOrInsert(lease, { grants: 0, revokedFrom: Infinity });
   for (const operation of operations) {
     const { request, outcome, call } = operation;
     if (!mayBeApplied(outcome)) continue;

@@ -163,9 +163,7 @@ export class SchedulingQueue {
   changed(event: ClusterEvent, nowMs: number): void {
     for (const missed of this.#missed.values()) if (missed.length <= missedEventsMax) missed.push(event);
     const answers = new Map<QueueingHint, boolean>();
-    const helps = (wakenBy: QueueingHint): boolean => {
-      return answers.getOrInsertComputed(wakenBy, () => wakenBy(event));
-    };
+    const helps = (wakenBy: QueueingHint): boolean => answers.getOrInsertComputed(wakenBy, () => wakenBy(event));
     for (const entry of this.#entries.values()) {
       if (entry.place === 'unschedulable' && (entry.wakenBy === undefined || helps(entry.wakenBy))) {
         this.#wake(entry, nowMs);

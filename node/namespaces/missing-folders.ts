@@ -28,13 +28,11 @@ function copyEntries(entries: readonly Dirent[], copy: string): void {
 }
 
 /** Returns an fstab that mounts the entries on those of the same names in `view`. */
-const fstabFor = (entries: readonly Dirent[], view: string): string =>
-  entries
-    .map(
-      ({ parentPath, name }) => `${escaped(join(parentPath, name))} ${escaped(join(view, name))} none rbind,nofail
-`,
-    )
-    .join('');
+function fstabFor(entries: readonly Dirent[], view: string): string {
+  const lineOf = ({ parentPath, name }: Dirent): string =>
+    `${escaped(join(parentPath, name))} ${escaped(join(view, name))} none rbind,nofail\n`;
+  return entries.map(lineOf).join('');
+}
 
 /**
  * Returns mount commands that add those `wanted` folders that this machine lacks. Writes helper files to `folder`.

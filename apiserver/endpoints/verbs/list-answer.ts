@@ -31,11 +31,6 @@ function listMetadata(result: ListResult, isCustom: boolean): Record<string, unk
   };
 }
 
-async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
-  const found: Buffer[] = await Array.fromAsync(parts);
-  return found;
-}
-
 /** Returns a function that encodes a list item as JSON. Items of built-in resources omit `kind` and `apiVersion`. */
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
@@ -57,7 +52,7 @@ const encodedItems = new WeakMap<readonly CachedObject[], EncodedItems>();
 function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: boolean): Promise<Buffer[]> {
   let known = encodedItems.get(items);
   if (known?.entry !== entry || known.slim !== slim) {
-    known = { entry, slim, parts: all(jsonParts(items, jsonIn(entry, slim))) };
+    known = { entry, slim, parts: Array.fromAsync(jsonParts(items, jsonIn(entry, slim))) };
     encodedItems.set(items, known);
   }
   return known.parts;
@@ -185,6 +180,6 @@ export async function sendList(
   if (ctx.reply.takesParts === true && bytes > wholeBytesMax) {
     return streamJson(ctx, form, [head, end], jsonParts(items, jsonOf));
   }
-  const parts = await (hasCachedJson ? itemsJson(entry, items, form.slim) : all(jsonParts(items, jsonOf)));
+  const parts = await (hasCachedJson ? itemsJson(entry, items, form.slim) : Array.fromAsync(jsonParts(items, jsonOf)));
   return ctx.reply.send(200, form.mediaType, [head, ...parts, end]);
 }

@@ -84,15 +84,14 @@ function wishOf(
   const deviceClass = classNamed(spec.deviceClassName);
   if (deviceClass === undefined) throw new Error(`${place}: could not retrieve device class ${spec.deviceClassName}`);
   const known = new Map<string, boolean>();
-  const selects = (device: OfferedDevice): boolean => {
-    return known.getOrInsertComputed(
+  const selects = (device: OfferedDevice): boolean =>
+    known.getOrInsertComputed(
       device.id,
       () =>
         matches(`class ${spec.deviceClassName}`, deviceClass.spec?.selectors, device) &&
         matches(`claim ${keyOf(claim)}`, spec.selectors, device) &&
         isDeviceAt(device.slice, device.device, node),
     );
-  };
   const common = { name, names, place, spec, deviceClass, selects };
   if (spec.allocationMode !== 'All') return { ...common, isForAll: false, count: spec.count ?? 1, candidates: devices };
   const unready = pools.find(({ state }) => state !== 'usable');

@@ -88,9 +88,7 @@ export function readCgroup<Q extends Quantity>(
   unifiedFolder: string,
 ): Reading<Q> {
   const texts = new Map<string, string>();
-  const textAt = (path: string): string => {
-    return texts.getOrInsertComputed(path, () => textOrEmpty(path));
-  };
+  const textAt = (path: string): string => texts.getOrInsertComputed(path, () => textOrEmpty(path));
   const values = quantities.map((quantity) => {
     const { v1, v2 } = sources[quantity];
     const folder = folderOf(v1.controller);

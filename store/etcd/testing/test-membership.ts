@@ -24,9 +24,7 @@ export async function start(
     for (const client of clients.values()) client.close();
     await cluster.stop();
   });
-  const client = (i: number): TestClient => {
-    return clients.getOrInsertComputed(i, () => new TestClient(cluster.clientUrl(i)));
-  };
+  const client = (i: number): TestClient => clients.getOrInsertComputed(i, () => new TestClient(cluster.clientUrl(i)));
   return { cluster, client };
 }
 
