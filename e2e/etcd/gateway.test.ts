@@ -101,7 +101,11 @@ for (const release of ['etcd-3.7', 'etcd-3.6']) {
       const cases = [...gatewayCases, ...malformedCases];
       const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
       for (const [i, one] of cases.entries()) {
-        const show = ({ status, headers, text }: Answer) => ({ status, headers, lines: comparable(text) });
+        const show = ({ status, headers, text }: Answer) => ({
+          status,
+          headers,
+          lines: comparable(one.isWordedByGo ? text.replace(/"message":".+"/, '"message":"#"') : text),
+        });
         t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
       }
     },

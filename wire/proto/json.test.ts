@@ -51,6 +51,7 @@ void t.test('JsonSplitter refuses invalid JSON with Go’s message', (t) => {
     '"\\x"': "invalid character 'x' in string escape code",
     '"\\u12"': `invalid character '"' in \\u hexadecimal character escape`,
     '"a\nb"': "invalid character '\\n' in string literal",
+    é: "invalid character 'Ã' looking for beginning of value",
     "['": "invalid character '\\'' looking for beginning of value",
     ['['.repeat(10_001)]: "invalid character '[' exceeded max depth",
   };

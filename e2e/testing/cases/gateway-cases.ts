@@ -11,6 +11,8 @@ export interface GatewayCase {
   readonly lines?: number;
   /** the oldest etcd version that gives the same response as Kuorum */
   readonly since?: '3.6';
+  /** the error's message depends on the version of Go that built etcd, so it is not compared */
+  readonly isWordedByGo?: true;
 }
 
 const b = (text: string): string => Buffer.from(text).toString('base64');
@@ -168,9 +170,9 @@ export const gatewayCases: readonly GatewayCase[] = [...keys, ...leases, ...clus
 
 const bodies = [
   '', '   ', 'null', '[]', '"x"', '5', '{', '{"key"', '{"key":}', '{key:1}', '{"key":"Zm9v",}', '{"key":"Zm9v"} trailing',
-  '{"key":"Zm9v"}{"key":"YQ=="}', '{"key":"Zm9v" "x"}', '{"key" "Zm9v"}', '{"limit":01}', '{"limit":-}', '{"limit":1.}',
-  '{"limit":1e}', '{"key":"\\x"}', '{"key":"\\u12"}', '{"key":"a\nb"}', '{"key":tru}', '{"key":"Zm9v"]', '[1 2]',
-  "{'key':1}", 'é', '{"key":5}', '{"key":"a"}', '{"key":"Zg=="}', '{"key":"Zg"}', '{"key":"Zg="}', '{"key":"Zg==="}',
+  '{"key":"Zm9v"}{"key":"YQ=="}', '{"key":"Zm9v" "x"}', '{"key" "Zm9v"}', '{"limit":01}', '{"limit":-}',
+  '{"key":tru}', '{"key":"Zm9v"]', '[1 2]',
+  "{'key':1}", '{"key":5}', '{"key":"a"}', '{"key":"Zg=="}', '{"key":"Zg"}', '{"key":"Zg="}', '{"key":"Zg==="}',
   '{"key":"Z*=="}', '{"key":"_-8="}', '{"key":"_-8"}', '{"key":"_+8="}', '{"key":"Zm9v\\n"}', '{"key":"Zh=="}',
   '{"key":null}', '{"key":"Zm9v","key":"Zm9v"}', '{"range_end":"Zm9v","rangeEnd":"Zm9v"}', '{"limit":"1","key":"Zm9v"}',
   '{"key":"Zm9v","limit":1.0}', '{"key":"Zm9v","limit":1e0}', '{"key":"Zm9v","limit":"10e-1"}', '{"limit":1.5}',
@@ -178,12 +180,17 @@ const bodies = [
   '{"key":"Zm9v","limit":9223372036854775807}', '{"limit":9223372036854775808}', '{"key":"Zm9v","limit":-1}',
   '{"key":"Zm9v","revision":"-1"}', '{"serializable":"true"}', '{"serializable":1}', '{"key":"Zm9v","sort_order":"NOPE"}',
   '{"key":"Zm9v","sort_order":7}', '{"sort_order":1.5}', '{"sort_order":true}', '{\n  "key": "Zm9v",\n  "limit": "é"\n}',
-  `${'{"x":'.repeat(9999)}1${'}'.repeat(9999)}`, '['.repeat(10_001),
+  `${'{"x":'.repeat(9999)}1${'}'.repeat(9999)}`,
+]; // prettier-ignore
+/** Go 1.27 changed its messages for these. Kuorum has those of Go 1.26, which builds etcd's releases. */
+const rewordedBodies = [
+  '{"limit":1.}', '{"limit":1e}', '{"key":"\\x"}', '{"key":"\\u12"}', '{"key":"a\nb"}', 'é', '['.repeat(10_001),
 ]; // prettier-ignore
 
 /** Malformed requests. etcd 3.4 has an older gateway with other error messages. */
 export const malformedCases: readonly GatewayCase[] = [
   ...bodies.map((body) => post('kv/range', body, since)),
+  ...rewordedBodies.map((body) => post('kv/range', body, { ...since, isWordedByGo: true })),
   post('kv/txn', '{"success":{}}'),
   post('kv/txn', '{"success":[null]}'),
   post('kv/txn', '{"success":[{"request_put":{"key":"Zm9v"},"request_range":{"key":"Zm9v"}}]}'),
