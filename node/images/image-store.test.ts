@@ -224,7 +224,8 @@ void t.test('a half-unpacked or damaged layer is never treated as complete', asy
   const cut = { ...image, layers: [image.layers[0] ?? lower, lower.subarray(0, 50)] };
   for (const [name, corrupt] of Object.entries({ changed, cut })) {
     await writeFile(join(root, name), dockerArchive([{ image: corrupt, tags: ['app'] }]));
-    await t.rejects(store.load(join(root, name)), { code: 'invalid' }, name);
+    const message = /^layer 2 of docker.io\/library\/app:latest: (it has the digest|damaged compressed data)/;
+    await t.rejects(store.load(join(root, name)), { code: 'invalid', message }, name);
     t.equal(await store.resolve('app'), undefined);
     t.equal((await readdir(join(root, 'store', 'layers'))).length, 1, 'only the valid layer is stored');
   }

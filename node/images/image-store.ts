@@ -347,7 +347,9 @@ export class ImageStore {
     const id = digestOf(config);
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       const layers = new Map(description.diffIds.map((diffId, index) => [diffId, index]));
-      await eachAtMost(layersAtOnce, layers, ([diffId, index]) => this.#layers.ensure(diffId, () => openLayer(index)));
+      await eachAtMost(layersAtOnce, layers, ([diffId, index]) =>
+        this.#layers.ensure(diffId, `layer ${index + 1} of ${label}`, () => openLayer(index)),
+      );
       await this.#layers.ensureCopies(description.diffIds);
       let image: StoredImage | undefined;
       await this.#changes.run(async () => {

@@ -176,8 +176,9 @@ export class LayerStore {
   /**
    * Unpacks a missing or damaged layer.
    * If several calls need the same layer, in this process or another, only the first does the work.
+   * `label` names the layer in messages.
    */
-  async ensure(diffId: string, open: () => Promise<Readable>): Promise<void> {
+  async ensure(diffId: string, label: string, open: () => Promise<Readable>): Promise<void> {
     for (;;) {
       const other = this.#underWay.get(diffId);
       if (other === undefined) break;
@@ -188,7 +189,7 @@ export class LayerStore {
       if (hasWorked) return;
       // the concurrent call failed, perhaps because its source is damaged, so unpack from our own source
     }
-    const work = this.#ensure(diffId, (files) => this.#unpack(diffId, open, files)).finally(() =>
+    const work = this.#ensure(diffId, (files) => this.#unpack(diffId, label, open, files)).finally(() =>
       this.#underWay.delete(diffId),
     );
     this.#underWay.set(diffId, work);
@@ -202,15 +203,16 @@ export class LayerStore {
     });
   }
 
-  async #unpack(diffId: string, open: () => Promise<Readable>, files: string): ReturnType<Fill> {
+  async #unpack(diffId: string, label: string, open: () => Promise<Readable>, files: string): ReturnType<Fill> {
     const source = await open();
     try {
       const { lowerLinks, ...layer } = await unpackLayer(source, files, this.#rules);
       if (layer.diffId === diffId) return { ...layer, ...(lowerLinks.length > 0 && { lowerLinks }) };
-      throw new ImageError('invalid', `a layer has the digest ${layer.diffId}, but its image lists ${diffId}`);
+      throw new ImageError('invalid', `it has the digest ${layer.diffId}, but its image lists ${diffId}`);
     } catch (error) {
       source.destroy();
-      throw error;
+      if (!(error instanceof ImageError)) throw error;
+      throw new ImageError(error.code, `${label}: ${error.message}`, { cause: error });
     }
   }
 
