@@ -40,7 +40,7 @@ export interface DoctorOptions extends UpOptions {
 
 async function checkMachine(toStart: number): Promise<Finding[]> {
   return [
-    machine.checkNode(),
+    ok('node', `Node.js ${process.versions.node}`), // bin/run-bundle.cjs has refused an old one
     await machine.checkNativeModules(),
     await checkLoopback(),
     checkOpenFiles(),

@@ -7,9 +7,6 @@ import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
 import { faultOf, ok, warning, type Finding } from '../../base/system/finding.ts';
 
-/** Never finds a fault, because bin/run-bundle.cjs refuses an old Node.js. */
-export const checkNode = (): Finding => ok('node', `Node.js ${process.versions.node}`);
-
 const loaders: Readonly<Record<string, () => Promise<unknown>>> = {
   'classic-level': () => import('classic-level'),
   bcrypt: () => import('bcrypt'),

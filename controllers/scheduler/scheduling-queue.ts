@@ -1,3 +1,4 @@
+import { backoffMs } from '../../base/time/backoff-ms.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import { isGated, isPodGroup } from './cache/pod-groups.ts';
@@ -188,7 +189,7 @@ export class SchedulingQueue {
 
   #backoffMs(entry: Entry): number {
     const { backoffMsFirst, backoffMsMax } = this.#options;
-    return Math.min(backoffMsMax, backoffMsFirst * 2 ** Math.min(Math.max(0, entry.attempts - 1), 30));
+    return backoffMs(Math.max(1, entry.attempts), backoffMsFirst, backoffMsMax);
   }
 
   /** Moves a pod to the active queue, or to the backoff queue if its backoff has not ended yet. */
