@@ -1,12 +1,14 @@
 import pLimit from 'p-limit';
-import { matcherOfSet } from '../api/meta/labels.ts';
+import { matcherOfSelector, matcherOfSet, type LabelMatcher } from '../api/meta/labels.ts';
 import type { Pod, Service } from '../api/types/core-v1.ts';
+import type { NetworkPolicy } from '../api/types/networking-v1.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
 import { pods, resourcePath } from '../client/resources.ts';
 import type { StalledLoop } from '../client/stalled-loop.ts';
 import type { KubeClient } from '../client/types.ts';
 import { isGuess, unknownId, type Cause, type EventNote } from './model/causes/cause.ts';
 import { eventUidOf } from './model/causes/cluster-view.ts';
+import { policyKind } from './model/causes/network-policies.ts';
 import { fieldInTemplate, withMistake } from './model/evidence.ts';
 import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from './model/object.ts';
@@ -141,9 +143,16 @@ async function findingOf(
   };
 }
 
+/** Returns the pod selector of a Service or NetworkPolicy. */
+function podSelectorOf(kind: string, object: unknown): LabelMatcher | undefined {
+  if (kind === policyKind) return matcherOfSelector((object as NetworkPolicy | undefined)?.spec?.podSelector ?? {});
+  const selector = kind === 'services' ? (object as Service | undefined)?.spec?.selector : undefined;
+  return selector && matcherOfSet(selector);
+}
+
 /**
- * True if `link` is one of these: the object with `uid`, one of its dependents, a Service that selects its pods, or an
- * object with the same name, such as its autoscaler.
+ * True if `link` is one of these: the object with `uid`, one of its dependents, a Service or NetworkPolicy that selects
+ * its pods, or an object with the same name, such as its autoscaler.
  */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {
   const target = record.objects.get(uid);
@@ -152,12 +161,8 @@ function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean
   if ([other, ...record.ownersOf(other)].includes(target)) return true;
   if (link.namespace === '' || link.namespace !== target.link.namespace) return false;
   if (link.name === target.link.name) return true;
-  const selector =
-    link.kind === 'services' ? (record.versionAt(other) as Service | undefined)?.spec?.selector : undefined;
-  return (
-    selector !== undefined &&
-    podsOwnedBy(record, target.link).some(({ labels }) => matcherOfSet(selector).matches(labels))
-  );
+  const selector = podSelectorOf(link.kind, record.versionAt(other));
+  return selector !== undefined && podsOwnedBy(record, target.link).some(({ labels }) => selector.matches(labels));
 }
 
 /** Returns the same problems that the dashboard shows, with their evidence. */

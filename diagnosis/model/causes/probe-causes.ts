@@ -20,6 +20,12 @@ const slowAdvice: Readonly<Record<ProbeKind, string>> = {
 export const probedPort = (probe: Probe | undefined): number | string | undefined =>
   (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
 
+/** Returns advice if a probe's command cannot run because its program and arguments are in one list item. */
+const splitAdvice = (probe: Probe | undefined, message: string): string | undefined =>
+  /\s/.test(probe?.exec?.command?.[0] ?? '') && /not found|no such file/i.test(message)
+    ? "Make each argument of the probe's command an item of its own. The first item holds the program and its arguments."
+    : undefined;
+
 function adviceFor(container: Container, kind: ProbeKind, message: string): string {
   const { httpGet, exec, timeoutSeconds = 1 } = container[`${kind}Probe`] ?? {};
   const port = probedPort(container[`${kind}Probe`]);
@@ -58,7 +64,9 @@ export function probeCause(
   if (event === undefined || container[`${kind}Probe`] === undefined) return undefined;
   // with a startup probe, a slow start cannot fail the liveness probe, so omit the advice about slow starts
   const slow = kind === 'liveness' && container.startupProbe !== undefined ? '' : ` ${slowAdvice[kind]}`;
-  return bad(effects[kind], event.message, adviceFor(container, kind, event.message) + slow, {
+  const advice =
+    splitAdvice(container[`${kind}Probe`], event.message) ?? adviceFor(container, kind, event.message) + slow;
+  return bad(effects[kind], event.message, advice, {
     id: `${kind} ${container.name}`,
     field: `${path}.${kind}Probe`,
     log: { container: container.name, previous: false },
@@ -83,7 +91,7 @@ export function brokenProbeCause(container: Container, path: string, events: rea
   return warning(
     'has a liveness probe that cannot run',
     event.message,
-    "Correct the probe's command, or add it to the image.",
+    splitAdvice(container.livenessProbe, event.message) ?? "Correct the probe's command, or add it to the image.",
     {
       id: `liveness ${container.name}`,
       field: `${path}.livenessProbe`,

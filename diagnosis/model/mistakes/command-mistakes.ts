@@ -1,6 +1,6 @@
 import { guess } from '../causes/cause.ts';
 import { wordsOf } from '../causes/spec-references.ts';
-import { logContains, variablesOf, type Mistake, type Suspect } from './suspect.ts';
+import { logContains, missingProgram, variablesOf, type Mistake, type Suspect } from './suspect.ts';
 
 export const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
 const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';
@@ -14,6 +14,16 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   if (container.command?.[0]?.startsWith('-')) {
     const why = `The command field replaces the image's ENTRYPOINT, so ${program} is run as a program.`;
     return [{ why, advice: 'Move the options to args.', field: `${path}.command` }];
+  }
+  if (!container.command?.length && /^-|\s/.test(program) && missingProgram(suspect) === program) {
+    const why = `The args field replaces the image's CMD. The image has no ENTRYPOINT, so "${program}" is run as a program.`;
+    return [
+      {
+        why,
+        advice: `Name the program in command, and make each argument an item of its own, or use ${withShell}.`,
+        field,
+      },
+    ];
   }
   const pasted = words.find((word) => /^[–—“‘]\S/.test(word));
   if (pasted !== undefined)

@@ -5,6 +5,7 @@ import { subPathCause } from '../causes/sub-path-causes.ts';
 import { shell } from './command-mistakes.ts';
 import {
   mentionsPath,
+  missingProgram,
   mountedFilesOf,
   mountsOf,
   originOf,
@@ -15,6 +16,8 @@ import {
 
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
 const folderError = /is a directory|EISDIR|not a directory/i;
+/** the folders of an image's usual PATH */
+const programFolders = ['/bin', '/usr/bin', '/usr/local/bin', '/sbin', '/usr/sbin', '/usr/local/sbin'];
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Diagnoses CRLF line endings or a bad `#!` line in mounted scripts that the container's command or log mentions. */
@@ -65,7 +68,9 @@ function absentPaths({ lines, container }: Suspect): string[] {
 
 /** Diagnoses misconfigured volume mounts that explain a file error in the container's log. */
 export function mountMistakes(suspect: Suspect): Mistake[] {
-  const absent = absentPaths(suspect);
+  const program = missingProgram(suspect) ?? '';
+  const searched = /^[\w.+-]+$/.test(program) ? programFolders.map((folder) => `${folder}/${program}`) : [];
+  const absent = [...absentPaths(suspect), ...searched];
   const isInInner = (path: string, outer: string): boolean =>
     mountsOf(suspect).some(
       ({ mount: { mountPath } }) => mountPath.length > outer.length && `${path}/`.startsWith(`${mountPath}/`),

@@ -74,6 +74,12 @@ const probed = (log: string): Case => ({
   objects: [eventOf('Pod/web', 'Unhealthy', 'Readiness probe failed: connection refused')],
   log,
 });
+const notInPath = (program: string) => `exec: "${program}": executable file not found in $PATH`;
+const probedBy = (kind: string, program: string): Case => ({
+  container: { [`${kind.toLowerCase()}Probe`]: { exec: { command: [program] } } },
+  status: { ...running, ready: kind === 'Liveness' },
+  objects: [eventOf('Pod/web', 'Unhealthy', `${kind} probe errored: ${notInPath(program)}`)],
+});
 const writing = (path: string, volume: object, mount = {}): Case => ({
   container: { volumeMounts: [{ name: 'v', mountPath: '/data/', ...mount }] },
   spec: { volumes: [{ name: 'v', ...volume }] },
@@ -105,6 +111,15 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   ],
   [/hides the files/, { ...config({ mountPath: '/app' }), log: "Error: Cannot find module '/app/server.js'" }],
   [/hides the files/, { ...config({ mountPath: '/app/' }), ...refused('exec: "/app/run": no such file or directory') }],
+  [/bin\/sh is not in .*hides the files/, { ...config({ mountPath: '/bin' }), ...refused(notInPath('sh')) }],
+  [/hides the files/, { ...config({ mountPath: '/usr' }), ...refused('executable file `node` not found in $PATH') }],
+  [/Correct the command or the image/, { ...config({ mountPath: '/etc/app' }), ...refused(notInPath('sh')) }],
+  [/replaces the image's CMD/, { ...env({}, ['-c', 'sleep 9']), ...refused(notInPath('-c')) }],
+  [/replaces the image's CMD/, { ...env({}, ['sleep 9']), ...refused(notInPath('sleep 9')) }],
+  [/Correct the command or the image/, { ...env({}, ['-v']), ...refused(notInPath('server')) }],
+  [/first item holds the program/, probedBy('Readiness', 'cat /ready')],
+  [/first item holds the program/, probedBy('Liveness', 'cat /ready')],
+  [/or add it to the image/, probedBy('Liveness', 'curl')],
   [/Correct the command or the image/, refused('exec: "mount-helper": executable file not found in $PATH')],
   [/Correct the command or the image/, refused('exec: "/cwd/a": stat /cwd/a: no such file or directory')],
   [/Correct the command or the image/, refused('executable file `seccomp-tool` not found in $PATH')],

@@ -124,6 +124,14 @@ export const mountedFilesOf = (suspect: Suspect): Setting[] =>
 export const logContains = ({ lines }: Suspect, text: string | RegExp): boolean =>
   lines.some((line) => (typeof text === 'string' ? line.includes(text) : text.test(line)));
 
+/** Returns the program that runc or crun could not find in the container. */
+export function missingProgram({ lines }: Suspect): string | undefined {
+  const [, byRunc, byCrun] =
+    /exec: "([^"]*)": (?:executable file|stat .*no such)|executable file `([^`]*)` not found/.exec(lines.join('\n')) ??
+    [];
+  return byRunc ?? byCrun;
+}
+
 /** True if the text mentions this path or one below it. `/data2` and `/var/data` do not count for `/data`. */
 export function mentionsPath(text: string, path: string): boolean {
   const parts = text.replaceAll(/\\[nt]/g, ' ').split(path); // a JSON log escapes line breaks and tabs
