@@ -14,6 +14,7 @@ import { balancerReadiness } from './balancer-readiness.ts';
 import { exitMessage } from '../../processes/exit-message.ts';
 import { linkName, refuseRemoved } from '../../state/config/machine-table.ts';
 import { type Layout, allReplicas } from '../../state/layout/layout.ts';
+import { latestLayout } from '../../state/layout/state.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { lastLogLines, logBytesOf, logFileOf, runningComponents, stateOf } from '../../processes/processes.ts';
 import { startComponent } from '../../processes/real-nodes.ts';
@@ -70,10 +71,12 @@ export const untilReady = (layout: Layout, start: Start, ready: () => Promise<st
 async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> {
   const { component, atMs } = start;
   await start.begun;
+  const latest = latestLayout(layout);
   let problem: string | undefined;
   while (systemClock.monotonicMs() - atMs < readyTimeoutMs) {
     if (stateOf(layout, component).state === 'stopped') throw whyEnded(layout, start);
-    refuseRemoved(layout.config); // another machine may have removed this one from the cluster meanwhile
+    // another machine may have removed this one from the cluster meanwhile
+    if (layout.config.machines !== undefined) refuseRemoved(latest().config);
     problem = await ready();
     if (problem === undefined) return systemClock.monotonicMs() - atMs;
     await sleep(pollMs);
