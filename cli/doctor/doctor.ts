@@ -73,7 +73,7 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   if (layout.config.machines === undefined) return [];
   const dismissal = removalReasonOf(layout.config);
   if (dismissal !== undefined) return [faultOf('machines', dismissal)];
-  const { machines = [], warnings = [], losses = '' } = await new Cluster(layout).status();
+  const { machines = [], warnings = [], losses = '', replicas } = await new Cluster(layout).status();
   const silent = machines.flatMap(({ name, problem }) =>
     problem === null ? [] : warning('machines', `no answer from ${name}: ${problem}`, `kuorum status, on ${name}`),
   );
@@ -81,7 +81,9 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
     ...silent,
     ...warnings.map((text): Finding => ({ ...faultOf('machines', text), state: 'warning' })),
   ];
-  return findings.length > 0 ? findings : [ok('machines', losses)];
+  if (findings.length > 0) return findings;
+  const isWhole = replicas.every(({ state }) => state === 'running');
+  return [isWhole ? ok('machines', losses) : { ...faultOf('machines', losses), state: 'warning' }];
 }
 
 type Subject = { readonly layout: Layout; readonly hasData: boolean; readonly wanted: ClusterConfig } | Finding;

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { checkOthersAreLost } from '../plan/plan-recovery.ts';
-import { lossesText } from '../members/status/fault-tolerance.ts';
+import { cutPaths, lossesText } from '../members/status/fault-tolerance.ts';
+import type { Reports } from '../members/status/machine-report.ts';
 import { reportsOf, tableOf } from '../members/testing/fake-machines.ts';
 
 const serve = (names: string): string =>
@@ -34,6 +35,29 @@ void t.test('the status says which machine losses the cluster survives, using on
   for (const [text, answers, expected] of cases) {
     t.match(lossesText(tableOf(text), reportsOf(tableOf(text), answers)), expected, `${text}: ${answers}`);
   }
+  t.end();
+});
+
+void t.test('whichever paths between voters are cut, the status names them and promises no survival', (t) => {
+  const table = tableOf('A B C D E -w');
+  const names = ['a', 'b', 'c', 'd', 'e'];
+  const paths = names.flatMap((a, i) => names.slice(i + 1).map((b) => `${a} and ${b}`));
+  const wrong = [];
+  for (let mask = 0; mask < 2 ** paths.length; mask++) {
+    const cut = paths.filter((_, i) => (mask >> i) & 1);
+    const reports = new Map(
+      [...reportsOf(table, serve('abcdew'))].map(([key, asked]) => {
+        // the worker reaches only one voter, which is enough for it
+        const reached = names.filter((other) => !cut.includes([key, other].sort().join(' and ')));
+        const facts = { answering: key === 'w' ? ['a', 'w'] : reached };
+        return [key, { ...asked, answer: { ...(asked as { answer: object }).answer, facts } }];
+      }),
+    ) as unknown as Reports;
+    const named = cutPaths(table, reports).map((text) => text.split(' cannot ')[0]);
+    const promises = lossesText(table, reports).startsWith('The cluster survives');
+    if (named.join() !== cut.join() || promises !== (cut.length === 0)) wrong.push(cut);
+  }
+  t.strictSame(wrong, []);
   t.end();
 });
 

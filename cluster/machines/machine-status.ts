@@ -17,7 +17,7 @@ import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '.
 import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../members/status/cluster-status.ts';
 import { disagreements } from '../members/status/disagreements.ts';
 import { askMachines, ownFacts, type MachineReport, type Reports } from '../members/status/machine-report.ts';
-import { lossesText, newestTable } from '../members/status/fault-tolerance.ts';
+import { cutPaths, lossesText, newestTable } from '../members/status/fault-tolerance.ts';
 import { versionOf } from '../processes/processes.ts';
 import { splitBrainWarnings } from './split-brain.ts';
 
@@ -55,6 +55,9 @@ function copyWarnings(reports: Reports, hostsOf: (machine: string) => readonly s
 }
 
 const unknownHere: RemoteResult<MachineReport> = { state: 'not asked', why: 'it joined while this machine was away' };
+/** Leaves out the advice to reset, because the machine that refuses this one may be the one that is split off. */
+const problemText = (why: string): string =>
+  why === removedText ? 'it treats the machine that runs this command as removed from the cluster' : why;
 const stateNames = {
   answered: 'connected',
   'no answer': 'unreachable',
@@ -96,7 +99,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     return {
       name: machine.name,
       state: machine.key === known.own ? 'this machine' : stateNames[asked.state],
-      problem: asked.state === 'answered' ? null : asked.why,
+      problem: asked.state === 'answered' ? null : problemText(asked.why),
       version: answerOf(asked)?.facts?.version ?? null,
       role: isVoting(machine) ? 'voter' : machine.isLearner ? 'learner' : 'worker',
       addresses: hosts.map((host) => hostPort(host, port)),
@@ -121,6 +124,11 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports, known.own),
     isRemoved: removal !== undefined || dismissal === removedText,
-    warnings: [...rivals, ...copyWarnings(reports, hostsOf), ...disagreements(table.machines, reports)],
+    warnings: [
+      ...rivals,
+      ...cutPaths(table, reports),
+      ...copyWarnings(reports, hostsOf),
+      ...disagreements(table.machines, reports),
+    ],
   };
 }

@@ -27,3 +27,13 @@ void t.test('planMembers removes no member that could not rejoin because of a me
   t.equal(resumed.at(-1)?.do, 'promote', 'a member that has started can finish its join');
   t.end();
 });
+
+void t.test('a refused removal does not advise starting a replica that runs without a leader', (t) => {
+  const members = ['replica-1', 'replica-2', 'replica-3'].map((name) => ({ name, isLearner: false, hasStarted: true }));
+  const views = { 'replica-1': { state: 'answered', answer: { errors: ['etcdserver: no leader'] } } };
+  const observed = { members, views, roles: {}, danglingLinks: {}, paused: [] } as unknown as ObservedMembers;
+  t.throws(() => planMembers({ do: 'remove', replica: 'replica-2' }, observed), {
+    message: /majority\. replica-1 runs, but does not reach the leader\. Check its network$/,
+  });
+  t.end();
+});

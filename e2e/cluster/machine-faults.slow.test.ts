@@ -140,6 +140,15 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     await c.ok('kuorum up --detach');
   });
 
+  await step('the status names two voters that cannot reach each other', async (t) => {
+    a.firewall(`ip saddr ${c.address} drop`);
+    const cut = /a and c cannot reach each other/;
+    t.match(await b.until('kuorum status', cut), /may not survive the loss of a machine/);
+    t.match((await b.run('kuorum doctor')).stdout, cut);
+    a.firewall();
+    t.match(await b.until('kuorum status', survives), survives);
+  });
+
   await step('a laptop reconnects by itself after sleep', async (t) => {
     b.sleep();
     await write(d);

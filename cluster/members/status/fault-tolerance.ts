@@ -21,11 +21,24 @@ function placeText(machines: readonly Machine[], ownKey: string | undefined): st
   return others.length === 0 ? 'here' : `here and on ${namesOf(others)}`;
 }
 
+/** Returns a sentence for each pair of voting machines whose link processes run, but are not connected. */
+export function cutPaths({ machines }: MachineTable, reports: Reports): string[] {
+  const reachedBy = ({ key }: Machine): readonly string[] => answerOf(reports.get(key))?.facts?.answering ?? [];
+  const linked = machines.filter((machine) => isVoting(machine) && reachedBy(machine).length > 0);
+  return linked.flatMap((a, i) =>
+    linked
+      .slice(i + 1)
+      .filter((b) => !reachedBy(a).includes(b.key) && !reachedBy(b).includes(a.key))
+      .map((b) => `${a.name} and ${b.name} cannot reach each other. Check the network between them`),
+  );
+}
+
 /**
  * Describes which machine failures the store can survive now. `reports` includes this machine's report. A machine that
  * does not answer may still be working. `ownKey` identifies this machine.
  */
-export function lossesText({ machines }: MachineTable, reports: Reports, ownKey?: string): string {
+export function lossesText(table: MachineTable, reports: Reports, ownKey?: string): string {
+  const { machines } = table;
   const voting = machines.filter(isVoting);
   const replicasOf = ({ key }: Machine) => answerOf(reports.get(key))?.replicas;
   const votesOf = (machine: Machine): number =>
@@ -53,6 +66,8 @@ export function lossesText({ machines }: MachineTable, reports: Reports, ownKey?
   }
   if (leftAfter(0) < majority) return `The cluster serves, but some voters are unreachable from here. ${bringBack}`;
   const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);
+  if (survived > 0 && cutPaths(table, reports).length > 0)
+    return 'The cluster may not survive the loss of a machine, because some voters cannot reach each other';
   if (survived > 0)
     return `The cluster survives the loss of any ${survived === 1 ? 'one machine' : `${survived} machines`}`;
   const needed = working.filter((machine) => leftAfter(0) - votesOf(machine) < majority).map(({ name }) => name);
@@ -60,7 +75,7 @@ export function lossesText({ machines }: MachineTable, reports: Reports, ownKey?
   const invite = `Add ${missing === 1 ? 'one more machine' : 'two more machines'} with \`kuorum invite --replica\``;
   const ifGone =
     silent.length > 0
-      ? `. If a machine is gone for good, or \`up\` starts a separate cluster there, run \`kuorum machine remove ${silent[0]!.name}\` instead`
+      ? `. If a machine is gone for good, or was reset, run \`kuorum machine remove ${silent[0]!.name}\` instead`
       : '';
   const advice =
     down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners become voters when all have caught up';

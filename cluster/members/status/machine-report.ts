@@ -43,6 +43,8 @@ export interface MachineFacts {
   /** undefined on a worker */
   readonly keys: KeyHashes | undefined;
   readonly hasWaitingKeys?: boolean;
+  /** the keys of the machines that this machine's link process reaches. Empty if that process is not ready */
+  readonly answering?: readonly string[];
 }
 
 /** The answers of the other machines, indexed by `Machine.key`. */
@@ -65,6 +67,7 @@ export const ownFacts = async (layout: Layout, isServed: boolean): Promise<Machi
   settings: sharedSettingsOf(layout),
   keys: layout.replicas.length > 0 ? await keysInUse(layout) : undefined,
   hasWaitingKeys: await hasWaitingKeys(layout),
+  answering: answeringMachines(layout),
   nowMs: systemClock.nowMs(),
 });
 
@@ -99,7 +102,7 @@ export async function askDirectly(
 
 async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined)
-    return { state: 'not asked', why: 'this machine is no longer in the cluster' };
+    return { state: 'not asked', why: 'not asked, because the machine that runs this command has left the cluster' };
   // prefer the link process, because it also reaches machines that accept no incoming connections
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
   try {
