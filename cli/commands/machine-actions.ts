@@ -1,8 +1,10 @@
+import { unlessAborted } from '../../base/abort.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { pollUntil } from '../../base/time/poll-until.ts';
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { print, notice } from '../../base/print.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
@@ -136,6 +138,9 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   print(`  ${pc.cyan(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`)}`);
 }
 
+const interruptedText =
+  "interrupted; this machine's nodes may be cordoned. Run the same command again to leave, or `kuorum up` to stay";
+
 const lossStep = (claim: string): string => `lose the volume of ${claim}`;
 
 function printLostClaims(claims: readonly string[]): void {
@@ -193,13 +198,15 @@ export async function leave(flags: RemovalFlags): Promise<void> {
     if (!canAsk()) throw new UserError(`leaving deletes ${loss}. Add --yes to confirm that`);
     await confirm(`Leave the cluster ${layout.config.name}, and delete ${loss}?`, 'changed');
   }
-  await withRun(layout, { say: print }, (run) =>
+  const signal = abortOnEndSignals(() => new UserError(interruptedText, 130));
+  const leaving = withRun(layout, { say: print }, (run) =>
     performSteps(steps, run).catch(async (error: unknown) => {
       // leaving failed, so uncordon the nodes. If the cluster does not answer now, the next `kuorum up` does that
       await Promise.race([ensureWantedNodes(run.client(), layout.config), sleep(undoMs)]).catch(() => {});
       throw error;
     }),
   );
+  await unlessAborted(leaving, signal);
   await deleteCluster(folder, false);
   printLostClaims(claims);
   print(`This machine has left ${layout.config.name}, and its data is deleted`);

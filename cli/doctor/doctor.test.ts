@@ -93,7 +93,7 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   const findings = await findingsOf({ dataDir });
   t.match(of(findings, 'processes'), {
     text: /replica-1 ended by itself: store failed: disk full/,
-    mend: 'kuorum start replica-1',
+    mend: 'kuorum up',
   });
   t.match(of(findings, 'data'), { state: /^fault$/, text: /written by kuorum 9\.0\.0/ });
 

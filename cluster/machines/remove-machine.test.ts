@@ -18,7 +18,10 @@ void t.test('a refused resize names the values to keep, and says when a lone mac
     const layout = layoutOn('a', text);
     checkSameCluster(layout, { ...layout.config, replicas: 5 });
   };
-  t.throws(resize('A B'), /Keep `replicas: 3` and `nodes.count: 2`.*--nodes value$/);
+  t.throws(resize('A B'), /Keep `replicas: 3`\..*--nodes value$/);
+  const joined = layoutOn('b', 'A B');
+  const nodes = { ...joined.config.nodes, count: 5 };
+  t.throws(() => checkSameCluster(joined, { ...joined.config, nodes }), /Keep `nodes.count: \d`\./);
   t.throws(resize('AAA'), /until its invitations expire/);
   t.throws(resize('A'), /until you restore its backup/);
 });

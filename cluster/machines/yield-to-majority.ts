@@ -27,7 +27,8 @@ const servedAgoMs = (layout: Layout): number =>
   systemClock.nowMs() - (readLinkFile<number>(servedFileOf(layout)) ?? -Infinity);
 
 const toKeep = ({ dataDir }: Layout, others: string): string =>
-  `The data on this machine is unchanged. To continue with that data instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. If this machine has no majority, also run \`kuorum recover\``;
+  `The data on this machine is unchanged. To continue with it, run \`kuorum reset\` on ${others}, which deletes the data there. ` +
+  `Then delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. If this machine has no majority, also run \`kuorum recover\``;
 
 /**
  * Responds to `sender`'s claim that a recovery has removed this machine. Throws if it is not yet clear which side must
@@ -55,7 +56,7 @@ export function yieldToMajority({ layout, link }: Host, name: string): void {
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;
   link.halt(
     `this machine has stopped, because a \`kuorum recover\` split it off, and ${name} still serves with the majority. ` +
-      'The majority lacks the writes made on this side since then. To rejoin, run `kuorum machine remove` for this ' +
-      `machine on ${name}, run \`kuorum reset\` here, and join again. ${toKeep(layout(), 'the majority')}`,
+      `Each side lacks the other's writes since the recovery, so choose one. ${toKeep(layout(), 'the machines of the majority')}. ` +
+      `To give up this side's writes instead, run \`kuorum machine remove\` for this machine on ${name}, run \`kuorum reset\` here, and join again`,
   );
 }

@@ -58,6 +58,7 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
     `This removes the machines ${names}. Writes that exist only on their replicas will be lost.`,
     ...fates.map((fate) => `  ${fate}`),
     '  If they are only stopped or out of reach, bring them back instead.',
+    '  If they return later, run `kuorum reset` there first. Otherwise they may form a majority, and stop this machine.',
     '  Recover on one machine only. If you recover on two, you get two separate clusters.',
     '',
   ];

@@ -159,8 +159,8 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const roles = replicaRoles(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   const isStarted = states.some(({ state }) => state !== 'stopped');
-  // advise `up` where `start` is not enough: without a majority, or during a membership change
-  const needsUp = layout.replicas.length > 1 && missingMajority(layout) !== undefined;
+  // advise `up` where `start` is not enough: if nothing runs, without a majority, or during a membership change
+  const needsUp = !isStarted || (layout.replicas.length > 1 && missingMajority(layout) !== undefined);
   const startOf = (name: string): string => (needsUp || roles[name] ? 'kuorum up' : `kuorum start ${name}`);
   for (const { component, state } of states) {
     const name = plainName(component);

@@ -221,7 +221,8 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
   );
   if (existing.config.replicas !== wanted.replicas || existing.config.nodes.count !== wanted.nodes.count) {
     const { replicas, nodes } = existing.config;
-    const advice = `Keep \`replicas: ${replicas}\` and \`nodes.count: ${nodes.count}\`. To resize, use \`kuorum invite\` and \`kuorum machine remove\`, or let a machine leave and rejoin with a different --nodes value`;
+    const kept = replicas === wanted.replicas ? `nodes.count: ${nodes.count}` : `replicas: ${replicas}`;
+    const advice = `Keep \`${kept}\`. To resize, use \`kuorum invite\` and \`kuorum machine remove\`, or let a machine leave and rejoin with a different --nodes value`;
     refuseOnMachines(existing.config, 'a change of replicas or nodes.count', advice);
   }
   if (changes.length === 0) return;
