@@ -62,14 +62,16 @@ function isDown({ views }: ObservedMembers, name: string): boolean {
   return view.errors.some((error) => error.includes('no leader'));
 }
 
-function startAdvice({ table, paused, views }: ObservedMembers, down: readonly string[]): string {
+function startAdvice({ table, paused, views, answering }: ObservedMembers, down: readonly string[]): string {
   const resume = down.filter((name) => paused.includes(name)).map(pausedText);
   const cutOff = down.filter((name) => answerOf(views[name]) !== undefined);
   const connect = cutOff.map((name) => `${name} runs, but does not reach the leader. Check its network`);
   const names = down.filter((name) => !paused.includes(name) && !cutOff.includes(name));
   const machines = table?.machines.filter((machine) => replicaNamesOf(machine).some((name) => names.includes(name)));
   const start = `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
-  return [...resume, ...connect, ...(names.length > 0 ? [start] : [])].join('. ');
+  const isSilent = machines?.some(({ key }) => !answering.includes(key)) === true;
+  const network = isSilent ? ['If Kuorum already runs there, check the network between the machines'] : [];
+  return [...resume, ...connect, ...(names.length > 0 ? [start] : []), ...network].join('. ');
 }
 
 /**
