@@ -53,7 +53,10 @@ void t.test('a dead member is replaced while clients write to the others, and no
   t.equal(new Set(described.map(({ hash }) => hash)).size, 1);
 
   await t.test('a removed member with a wiped disk cannot rejoin', async (t) => {
-    await t.rejects(cluster.startMember(dead), /has already been bootstrapped/);
+    await t.rejects(cluster.startMember(dead), /has already been bootstrapped.*add a new one in its place/);
+    await cluster.connected();
+    await asked.call('Cluster/MemberAdd', { peerURLs: [peerUrlOf(cluster, dead)], isLearner: true });
+    await t.rejects(cluster.startMember(dead), /start it with --initial-cluster-state existing/);
   });
 });
 

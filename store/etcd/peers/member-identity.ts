@@ -250,15 +250,21 @@ export function explainForeignLog(error: unknown, { appliedIndex, mvcc }: StoreS
  * Refuses to start a former member without its data, because it could vote twice in a term or lack
  * entries that it acknowledged.
  */
-function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, dataDir }: EtcdMemberOptions): void {
+function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, options: EtcdMemberOptions): void {
+  const { name, dataDir, initialAdvertisePeerUrls: ownUrls } = options;
   const ran = infos.some(({ members, removed }) => {
     const known = members.find(({ id }) => id === memberId);
     return removed.includes(memberId) || (known !== undefined && known.clientUrls.length > 0);
   });
   if (!ran) return;
+  const isAddedAgain = infos.some(({ members }) =>
+    members.some(({ peerUrls, clientUrls }) => clientUrls.length === 0 && sameUrls(peerUrls, ownUrls)),
+  );
+  const advice = isAddedAgain
+    ? 'A new member was added in its place, so start it with --initial-cluster-state existing'
+    : 'Restore the data, or remove the member and add a new one in its place';
   throw new DataLostError(
-    `member ${memberId} has already been bootstrapped: ${name} was part of this cluster, and its data is not in ${dataDir}. ` +
-      'Restore the data, or remove the member and add a new one in its place',
+    `member ${memberId} has already been bootstrapped: ${name} was part of this cluster, and its data is not in ${dataDir}. ${advice}`,
   );
 }
 
