@@ -60,6 +60,8 @@ void t.test('verify lists what it checked, and fails with the location of any da
   const empty = join(dataDir, 'empty');
   mkdirSync(empty);
   await t.rejects(verify(empty), { name: 'UserError', message: /contains neither a cluster nor the data of a member/ });
+  mkdirSync(join(empty, 'kuorum.restoring'));
+  await t.rejects(verify(empty), { message: /unfinished restore/ });
   t.ok(existsSync(segment));
 });
 

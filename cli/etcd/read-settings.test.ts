@@ -243,6 +243,16 @@ void t.test('an empty retention turns compaction off, as in etcd', (t) => {
 void t.test('a variable from a file with Windows line endings causes a warning', async (t) => {
   const { notices } = readSettings([], { ETCD_DATA_DIR: 'd\r' });
   t.match(notices[0]?.text, /^ETCD_DATA_DIR ends with a carriage return/);
+  const values = {
+    LOG_LEVEL: 'info',
+    INITIAL_CLUSTER_STATE: 'new',
+    QUOTA_BACKEND_BYTES: '1',
+    CLIENT_CERT_AUTH: 'true',
+  };
+  for (const [name, value] of Object.entries(values)) {
+    const message = new RegExp(`^ETCD_${name} ends with a carriage return`);
+    t.throws(() => readSettings([], { [`ETCD_${name}`]: `${value}\r` }), { message });
+  }
 });
 
 void t.test('zeros mean what they mean in etcd', (t) => {

@@ -1,4 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { FlagValues, readFlag, type Flag, type FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
 import { goBoolean } from '../../base/text/go-flag-values.ts';
@@ -69,6 +70,8 @@ function fromEnvironment(environment: Environment, line: readonly GivenFlag[], n
     }
     if (text.endsWith('\r')) {
       const warning = `${variable} ends with a carriage return. Save the file that sets it with Unix line endings`;
+      // an invalid value ends the program before it logs its warnings
+      withErrorPrefix(warning, () => resolveFlags([{ name, text }], []));
       notices.push({ level: 'warn', fields: { variable }, text: warning });
     }
     given.push({ name, text });

@@ -150,6 +150,7 @@ export function suggestFolder(folder: string): string | undefined {
     const file = shellQuote(databaseOf(dir));
     return `it is the data of an etcd member; inspect it with \`kuorum snapshot status ${file}\``;
   }
+  if (existsSync(join(dir, restoringName))) return 'it contains an unfinished restore: empty it, and restore again';
   const above = findAncestorWith(dir, 'cluster') ?? findAncestorWith(dir, 'member');
   if (above !== undefined) return `it is part of the data in ${above}: use that folder`;
   const below = [
