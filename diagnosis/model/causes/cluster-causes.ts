@@ -19,17 +19,18 @@ const nodeFaults = lookupTable<readonly [what: string, advice: string]>({
   NetworkUnavailable: ['has no network for pods', 'Check the network plugin.'],
 });
 
+export const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
 const initializationMsMax = 30_000;
 
+export const providerAdvice =
+  "Check that the provider runs, implements `instances`, and knows this node. Its errors are in the controllers' log.";
+
 function cloudCause({ metadata, spec }: Node, cluster: ClusterView): Cause | undefined {
-  const index = spec?.taints?.findIndex(({ key }) => key === 'node.cloudprovider.kubernetes.io/uninitialized') ?? -1;
+  const index = spec?.taints?.findIndex(({ key }) => key === uninitializedTaint) ?? -1;
   if (index < 0 || msSince(metadata?.creationTimestamp, cluster) < initializationMsMax) return undefined;
-  return bad(
-    'is not initialized',
-    'It gets no pods until the cloud provider removes its taint.',
-    'Check that the provider runs, implements `instances`, and knows this node.',
-    { field: `spec.taints.${index}` },
-  );
+  return bad('is not initialized', 'It gets no pods until the cloud provider removes its taint.', providerAdvice, {
+    field: `spec.taints.${index}`,
+  });
 }
 
 export function nodeCause(node: AnyObject, cluster: ClusterView): Cause | undefined {

@@ -183,6 +183,13 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     ],
     'bad node-1 does not answer',
   ],
+  'a node that its cloud provider has not initialized, with a pod that waits for it': [
+    [
+      node({ taints: [{ key: 'node.cloudprovider.kubernetes.io/uninitialized', effect: 'NoSchedule' }] }),
+      pending('1 node(s) had untolerated taint(s)'),
+    ],
+    'bad node-1 is not initialized',
+  ],
   'a host port that is in use': [
     [node(), pending("1 node(s) didn't have free ports for the requested pod ports")],
     'bad web cannot start: its host port is in use on each node',

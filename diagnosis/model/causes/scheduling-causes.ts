@@ -5,6 +5,7 @@ import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Container, Node, Pod } from '../../../api/types/core-v1.ts';
 import { bad, causeByRules, guess, warning, type Cause, type Rule } from './cause.ts';
+import { providerAdvice, uninitializedTaint } from './cluster-causes.ts';
 import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf, type ClusterView } from './cluster-view.ts';
 import { gangCause, refusalOf } from './gang-cause.ts';
 import { containersIn } from './spec-references.ts';
@@ -197,6 +198,10 @@ export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined 
   const why = `${nameOf(node)} has the taint ${text}.`;
   if (taint.key === 'node.kubernetes.io/unschedulable')
     return bad(`${effect}the nodes that suit it are cordoned`, why, `Run \`kubectl uncordon ${nameOf(node)}\`.`);
+  if (taint.key === uninitializedTaint)
+    return bad(`${effect}the cloud provider has not initialized its nodes`, why, providerAdvice, {
+      follows: [uidOf(node)],
+    });
   if (taint.key.startsWith('node.kubernetes.io/'))
     return bad(`${effect}the nodes that suit it do not work`, why, 'Repair the node.', { follows: [uidOf(node)] });
   return bad(
