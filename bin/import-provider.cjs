@@ -23,9 +23,13 @@ module.exports = async (file) => {
   try {
     return await import(pathToFileURL(file).href);
   } catch (error) {
+    // Node.js gives the place of a syntax error only in the stack's first line
+    const place = error instanceof SyntaxError ? /^.+:\d+(?=\n)/.exec(error.stack)?.[0] : undefined;
+    if (place !== undefined) error.message = `${place}: ${error.message}`;
     if (!/\.[cm]?ts$/.test(file) || !needsCompiler(error)) throw error;
     const tsx = findTsx(file);
     if (tsx !== undefined) return tsx.require(file, __filename);
+    if (error.code === 'ERR_INVALID_TYPESCRIPT_SYNTAX') throw error;
     const advice = 'If Node.js cannot run this TypeScript, install the package tsx beside the file';
     throw new Error(`${error.message}. ${advice}`, { cause: error });
   }

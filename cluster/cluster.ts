@@ -37,6 +37,7 @@ export { caNames, checkAuthorities } from './state/pki/authorities.ts';
 export { ensurePki, leafCertificatesOf } from './state/pki/cluster-pki.ts';
 export { hasLostContext, hasWholeKubeconfig, writeKubeconfig } from './state/kubeconfig/kubeconfig-file.ts';
 export { readCertificate, readPair, readPkiFile, unusableFileOf } from './state/pki/pem-files.ts';
+export { reportOnProvider } from './plan/try-provider.ts';
 export type { Plan } from './plan/plan.ts';
 export { changeMembers, healReplicas, performSteps, planMemberRequest, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';

@@ -190,6 +190,10 @@ export function registerComponentCommands(program: Command): void {
     .description('run test cases for `kuorum shake`, which sends them to this process')
     .action(async () => (await import('../../chaos/shake/testbed/serve-testbed.ts')).serveTestbed());
   program
+    .command('try-provider <file>', { hidden: true })
+    .description('report to the parent process whether a cloud provider loads')
+    .action(async (file: string) => (await import('../../cluster/cluster.ts')).reportOnProvider(file));
+  program
     .command('try-node <families...>', { hidden: true })
     .description('report which features work inside this temporary test node')
     .action(async (families: IpFamily[]) => {

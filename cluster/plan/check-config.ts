@@ -20,6 +20,7 @@ import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
 import { checkKeys } from './check-keys.ts';
+import { tryProvider } from './try-provider.ts';
 import { editedFiles } from './edited-files.ts';
 import { readSchedulerFile } from '../../controllers/scheduler/configuration/scheduler-file.ts';
 
@@ -63,11 +64,8 @@ export async function checkReplicaSettings(config: ClusterConfig): Promise<void>
     const { readRuntimeConfig } = await import('../../apiserver/registry/runtime-config.ts');
     readRuntimeConfig(config.apiServer.runtimeConfig);
   }
-  if (config.cloud !== 'local' && config.cloud !== 'external') {
-    // without a working provider, new nodes would never accept pods
-    const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
-    await loadProvider(config.cloud);
-  }
+  // without a working provider, new nodes would never accept pods
+  if (config.cloud !== 'local' && config.cloud !== 'external') await tryProvider(config.cloud);
 }
 
 /** Refuses settings that do not work in a cluster of several machines. */

@@ -67,6 +67,41 @@ void t.test('a provider in TypeScript that needs a compiler loads too', async (t
   }
 });
 
+void t.test("a provider's top-level code cannot keep, end or disturb the command that checks it", async (t) => {
+  const provider = "export default { name: 'mine' };";
+  const cases = {
+    'timer.mjs': [`setInterval(() => {}, 1000); ${provider}`, undefined],
+    'port.mjs': [
+      `import { createServer } from 'node:net'; createServer().listen(0, '127.0.0.1'); ${provider}`,
+      undefined,
+    ],
+    'prints.mjs': [`console.log('hello'); process.send?.('ready'); ${provider}`, undefined],
+    'rejects.mjs': [`${stray}; ${provider}`, undefined],
+    'exits.mjs': ["console.error('no token'); process.exit(0);", /exits\.mjs: it ended the process\nno token/],
+    'no-export.mjs': ['setInterval(() => {}, 1000);', /no-export\.mjs exports no cloud provider/],
+    'waits.mjs': ['await new Promise(() => {});', /its promise never settles/],
+    'typo.cjs': ['\nconst a = ;', /typo\.cjs:2: Unexpected token/],
+  } as const;
+  for (const [name, [source, fault]] of Object.entries(cases)) {
+    const file = join(folder, 'cluster.yaml');
+    writeFileSync(join(folder, name), source);
+    writeFileSync(file, `{ cloud: ./${name}, nodes: { count: 0 } }`);
+    const { code, stdout, stderr } = await kuorum([
+      'up',
+      '--dry-run',
+      '-f',
+      file,
+      '--data-dir',
+      join(folder, 'data'),
+      '--port',
+      '0',
+    ]);
+    t.equal(code, fault === undefined ? 0 : 1, name);
+    t.match(stderr, fault ?? /^$/, name);
+    t.notMatch(stdout, /hello/, name);
+  }
+});
+
 void t.test('a command fails if its event loop runs empty before it has finished', async (t) => {
   // without its listener, the provider's call stays pending, like any promise that a command awaits in vain
   const onlyOwn = "process.off('beforeExit', process.listeners('beforeExit').find((each) => /settles/.test(each)))";
