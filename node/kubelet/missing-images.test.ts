@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { CriClient } from '../cri/client.ts';
-import { MissingImages, simulatedPodsText } from './missing-images.ts';
+import { MissingImages } from './missing-images.ts';
 import type { PodSources } from './sources/pod-sources.ts';
 
 const podWith = (...images: string[]): Pod => ({
@@ -69,9 +69,11 @@ for (const [name, [pod, registry]] of Object.entries(realPods)) {
   });
 }
 
-void t.test('simulatedPodsText counts pods, and names their images', (t) => {
-  t.match(simulatedPodsText([podWith('b:1', 'a:1')]), /^1 pod is simulated until its images .*: a:1, b:1\. To run/);
-  t.match(simulatedPodsText([podWith('a:1'), podWith('a:1')]), /^2 pods are simulated until their images .*: a:1\. /);
-  t.equal(simulatedPodsText([]), undefined);
-  t.end();
+void t.test('describe counts the simulated pods, and names the images that they lack', async (t) => {
+  const { missing } = setup({ present: ['init:1'] });
+  const pod = podWith('b:1', 'init:1', 'a:1');
+  await missing.reasonFor(pod);
+  t.match(missing.describe([pod]), /^1 pod is simulated until its images .*: a:1, b:1\. To run/);
+  t.match(missing.describe([podWith('a:1'), podWith('a:1')]), /^2 pods are simulated until their images .*: a:1\. /);
+  t.equal(missing.describe([]), undefined);
 });

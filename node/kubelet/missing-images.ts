@@ -45,10 +45,12 @@ const imagesOf = ({ spec }: Pod): Container[] => {
   return [...new Map(containers.map((container) => [container.image, container])).values()];
 };
 
-/** Returns a message that says how many pods are simulated and which images they use. Undefined if `pods` is empty. */
-export function simulatedPodsText(pods: readonly Pod[]): string | undefined {
+/** Returns a message that says how many pods are simulated and which images they lack. Undefined if `pods` is empty. */
+function simulatedPodsText(pods: readonly Pod[], isMissing: (image: string) => boolean): string | undefined {
   if (pods.length === 0) return undefined;
-  const images = [...new Set(pods.flatMap((pod) => imagesOf(pod).map(({ image = '' }) => image)))].sort();
+  const used = [...new Set(pods.flatMap((pod) => imagesOf(pod).map(({ image = '' }) => image)))].sort();
+  // no image has failed yet after a restart of the kubelet, or just before the pods start for real
+  const images = used.some(isMissing) ? used.filter(isMissing) : used;
   const more = images.length - namedMax;
   const names = images.slice(0, namedMax).join(', ') + (more > 0 ? ` and ${more} more` : '');
   const [are, their] = pods.length === 1 ? ['1 pod is', 'its'] : [`${pods.length} pods are`, 'their'];
@@ -95,6 +97,10 @@ export class MissingImages {
     return this.isOffline ? failures.find((failure) => failure !== undefined) : undefined;
   }
 
+  describe(simulated: readonly Pod[]): string | undefined {
+    return simulatedPodsText(simulated, (image) => this.#failures.has(image));
+  }
+
   /** Restarts simulated pods as soon as they can run in real containers. */
   start(workers: { simulated(): Iterable<Pod>; startAnew(uid: string): void }): void {
     const check = async (): Promise<void> => {
@@ -123,7 +129,7 @@ export class MissingImages {
     const { image = '' } = container;
     // invalid image names and built-in images are never pulled; any error shows in the pod's status
     if (!referencePattern.test(image) || image.startsWith(`${builtInRegistry}/`)) return undefined;
-    if ((await cri.call('ImageStatus', { image: { image } })).image) return undefined;
+    if ((await cri.call('ImageStatus', { image: { image } })).image) return void this.#failures.delete(image);
     const known = this.#failures.get(image);
     if (known !== undefined && clock.monotonicMs() - known.atMs < failureCacheMs) return known.message;
     const context = {

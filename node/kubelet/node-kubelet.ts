@@ -14,7 +14,7 @@ import { isMirror } from './static/manifest.ts';
 import { csiStorage } from './volumes/csi/csi-storage.ts';
 import type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 import { makeServices, podCgroupsOf, type KubeletServices } from './kubelet-services.ts';
-import { missingImagesFor, simulatedPodsText, type MissingImages } from './missing-images.ts';
+import { missingImagesFor, type MissingImages } from './missing-images.ts';
 import { NodeAgent } from './node/node-agent.ts';
 import { nodeObject } from './node/node-object.ts';
 import type { NodeInput } from './node/node-input.ts';
@@ -274,7 +274,7 @@ export class NodeKubelet implements Kubelet {
       features: this.#health.features,
       images: this.#health.images,
       limitations: this.#surroundings.runtime.limitations(),
-      simulationNote: simulationNote ?? simulatedPodsText(this.#workers.simulated()),
+      simulationNote: simulationNote ?? this.#missingImages?.describe(this.#workers.simulated()),
       nowMs: clock.nowMs(),
     };
   }
