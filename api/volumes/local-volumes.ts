@@ -1,3 +1,5 @@
+import type { PersistentVolume } from '../types/core-v1.ts';
+
 /**
  * The local-path provisioner communicates with the nodes through Node annotations:
  *
@@ -23,6 +25,16 @@ export type Removal = 'remove' | 'removed';
 const folderName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export const volumeNameOf = (claimUid: string): string => `pvc-${claimUid}`;
+
+/**
+ * Returns the last known path of a volume's data. `hostPath` is immutable, so after the data has moved or been copied
+ * with a cluster, the volume's annotation `kuorum.dev/volumes-folder` names the new folder.
+ */
+export function lastPathOf({ metadata, spec }: PersistentVolume): string {
+  const folder = metadata?.annotations?.[volumesFolderAnnotation];
+  return folder === undefined ? (spec?.hostPath?.path ?? '') : `${folder}/${metadata?.name}`;
+}
+
 export const removalAnnotation = (volume: string): string => `${removalPrefix}${volume}`;
 
 /** Returns the names of the volumes whose removal annotation has the value `at`. */

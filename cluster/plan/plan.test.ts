@@ -36,8 +36,12 @@ const start = (names: string[]) => names.map((name) => `start ${plainName(name)}
 const wait = (names: string[]) => `wait until these are ready: ${names.map(plainName).join(', ')}`;
 const healAny = 'heal any replica that finds its data damaged';
 const objects = "create the cluster's own objects where they are missing";
-const inApi = [objects, 'make the Node objects match nodes.count and nodes.groups'];
-const volumes = 'copy any volumes of the restored backup that are missing here';
+const inApi = [
+  objects,
+  'make the Node objects match nodes.count and nodes.groups',
+  'record the new folder of any volumes that have moved',
+];
+const restoredInApi = inApi.toSpliced(-1, 0, 'copy any volumes of the restored backup that are missing here');
 const saveNew = 'save the settings of a new cluster';
 const certificates = 'make 2 certificates: admin, sa';
 const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
@@ -63,7 +67,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
   'a new cluster': [absent, [saveNew, certificates, kubeconfig, ...start(all), wait(all), objects]],
   'a new cluster from a snapshot': [
     absent,
-    [saveNew, 'fill the store from a.db', certificates, kubeconfig, ...start(all), wait(all), ...inApi, volumes],
+    [saveNew, 'fill the store from a.db', certificates, kubeconfig, ...start(all), wait(all), ...restoredInApi],
     { config, snapshot: 'a.db' },
   ],
   'a new cluster whose nodes may run real containers': [
@@ -222,7 +226,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
   ],
   'a restored cluster': [
     { hasStarted: false, isRestored: true },
-    [...unchanged, ...start(all), wait(all), ...inApi, volumes],
+    [...unchanged, ...start(all), wait(all), ...restoredInApi],
   ],
   'an interrupted restore, after which replicas seem to have lost their data': [
     { unfinished: { kind: 'restore' }, members: { 'replica-1': 'lost', 'replica-2': 'lost' } },

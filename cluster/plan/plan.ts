@@ -186,6 +186,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     { do: 'objects' },
     ...when(!facts.isNew || config.nodes.groups.length > 0, { do: 'nodes' }),
     ...when(isRestored, { do: 'copy-volumes' }),
+    ...when(!facts.isNew, { do: 'note-volumes' }),
   ];
   return { ...facts, steps };
 }

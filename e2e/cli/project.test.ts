@@ -113,9 +113,12 @@ void t.test('commands in a copy of the project never change the original’s clu
   t.match(await runIn('other', 'reset --yes'), /The cluster of .*shop stays/);
   await runIn('shop', 'down --data-dir .kuorum');
   writeFileSync(at('shop', '.kuorum', 'node-volumes', 'kept'), 'rows');
+  const ofHostPath = ['.kuorum', 'node-1', 'kubelet', 'host-paths', 'mnt'];
+  mkdirSync(at('shop', ...ofHostPath), { recursive: true });
   t.match(await runIn('copy', 'up --detach'), /its own copy of the cluster/);
   rmSync(at('shop', '.kuorum', 'node-volumes', 'kept'));
   t.equal(readFileSync(at('copy', '.kuorum', 'node-volumes', 'kept'), 'utf8'), 'rows');
+  t.ok(existsSync(at('copy', ...ofHostPath)), 'the data of hostPath volumes is copied too');
 });
 
 const onLinux = { skip: process.platform !== 'linux' && 'needs /proc' };

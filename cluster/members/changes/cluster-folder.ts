@@ -1,10 +1,10 @@
-import { existsSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
-import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { copyAsRoot } from '../../../node/namespaces/container-files.ts';
 import { refuseOnMachines } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
 import { hasLog } from '../lost-replicas.ts';
@@ -49,9 +49,16 @@ const copiedNames = /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json
 /** the user's edits, the list of merged contexts, and the replica data that was set aside */
 const movedNames = /^(kubeconfig|merged\.json|replica-\d+\.[\w-]+-\d{8}T\d{6}Z(-\d+)?)$/;
 
+/** Returns the nodes' folders with data of hostPath volumes: their own /tmp, and their substitutes for other paths. */
+const hostPathFolders = (dataDir: string): string[] =>
+  namesIn(dataDir)
+    .filter((name) => /^node-\d+$/.test(name))
+    .flatMap((node) => [`${node}/tmp`, `${node}/kubelet/host-paths`])
+    .filter((path) => existsSync(join(dataDir, path)));
+
 /**
  * A copied project folder still links to the original's cluster, so this copies the cluster too. The copy's nodes start
- * from scratch, and users' kubeconfigs keep pointing to the original cluster.
+ * without pods' files, and users' kubeconfigs keep pointing to the original cluster.
  */
 async function copyCluster(folder: string, original: string, say: ReportProgress): Promise<void> {
   const from = resolveDataDir(folder);
@@ -67,18 +74,10 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
     }
     // an existing folder may hold the data of an earlier project that has lost its cluster.json
     const to = freeDataDir(folder, existsSync);
-    const partial = `${to}.partial`;
-    await removeAsRoot([partial]); // remove the remains of an interrupted copy
-    makeFolderSync(partial, 0o700);
     // the project may have been moved with `cp` and `rm`; `kuorum prune` then deletes whatever stays behind
     const isMoved = hasLostProject(from);
     const names = namesIn(from).filter((name) => copiedNames.test(name) || (isMoved && movedNames.test(name)));
-    await copyAsRoot(
-      names.map((name) => join(from, name)),
-      partial,
-    );
-    renameSync(partial, to);
-    syncToDisk(dirname(to));
+    await copyAsRoot(from, [...names, ...hostPathFolders(from)], to);
     noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
     linkTo(to, folder);

@@ -1,43 +1,77 @@
-import { existsSync, renameSync } from 'node:fs';
-import { basename, join } from 'node:path';
+/**
+ * A backup has the PersistentVolumes, but not their files. So each volume records where its files are, and a cluster
+ * that is restored in another folder copies them from there.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { PersistentVolume } from '../../../api/types/core-v1.ts';
 import { provisionedBy } from '../../../api/volumes/binding.ts';
-import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
+import { lastPathOf, localProvisioner, volumesFolderAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { persistentVolumes } from '../../../client/resources.ts';
-import type { KubeClient } from '../../../client/types.ts';
-import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { ifFound } from '../../../client/api-errors.ts';
+import { persistentVolumes } from '../../../client/resources.ts';
+import { keyOf, type KubeClient } from '../../../client/types.ts';
+import { madeFileOf } from '../../../node/kubelet/volumes/local-volumes.ts';
+import { copyAsRoot } from '../../../node/namespaces/container-files.ts';
+import type { ReportProgress } from '../../members/set-aside.ts';
+import { runningComponents } from '../../processes/processes.ts';
 import type { Layout } from '../../state/layout/layout.ts';
+import { findState } from '../../state/layout/state.ts';
 import { untilAnswered } from './first-objects.ts';
 
-/**
- * After a backup is restored into a different data directory, copies the volumes' files from their old location. A
- * backup has the PersistentVolumes, but not their files. If those are gone, the node reports the volume as missing.
- */
+/** Returns the volumes of the default StorageClass whose last known path is outside the cluster's folder. */
+async function volumesElsewhere(client: KubeClient, { dataDir }: Layout): Promise<PersistentVolume[]> {
+  const { items } = await client.resource(persistentVolumes).list();
+  return items
+    .filter(({ metadata }) => metadata?.annotations?.[provisionedBy] === localProvisioner)
+    .filter((volume) => !lastPathOf(volume).startsWith(`${dataDir}/`));
+}
+
+function isRunning(dataDir: string): boolean {
+  try {
+    const layout = findState(dataDir);
+    return layout !== undefined && runningComponents(layout).length > 0;
+  } catch {
+    return false; // a damaged cluster may be the reason for the restore
+  }
+}
+
+/** Copies the files of restored volumes. If they are gone, the node reports the volume as missing. */
 export async function copyRestoredVolumes(
   client: KubeClient,
   layout: Layout,
+  say: ReportProgress,
   copied: (from: string, ms: number) => void,
 ): Promise<void> {
   // A multi-machine cluster copied its volumes at its first start, before any machine joined. A volume outside this
   // data folder may now be in use by another machine that shares this disk.
   if (layout.config.machines !== undefined) return;
-  const folder = layout.volumesDir;
-  const { items } = await untilAnswered(() => client.resource(persistentVolumes).list());
-  for (const { metadata, spec } of items) {
-    const name = metadata?.name ?? '';
-    const from = spec?.hostPath?.path ?? '';
+  for (const volume of await untilAnswered(() => volumesElsewhere(client, layout))) {
+    const name = keyOf(volume);
+    const from = lastPathOf(volume);
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
-    const isOurs = metadata?.annotations?.[provisionedBy] === localProvisioner && basename(from) === name;
-    if (!isOurs || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
-    const to = join(folder, name);
-    if (from.startsWith(`${layout.dataDir}/`) || existsSync(to) || !existsSync(from)) continue;
+    if (basename(from) !== name || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
+    const to = join(layout.volumesDir, name);
+    // if this cluster had the volume and deleted it, the other cluster's files are not the volume's latest data
+    if (existsSync(to) || existsSync(madeFileOf(layout.volumesDir, name)) || !existsSync(from)) continue;
     const began = systemClock.monotonicMs();
-    const partial = `${to}.partial`;
-    makeFolderSync(folder, 0o755);
-    if (existsSync(partial)) await removeAsRoot([partial]);
-    await copyAsRoot([`${from}/.`], partial);
-    renameSync(partial, to);
+    makeFolderSync(layout.volumesDir, 0o755);
+    await copyAsRoot(from, ['.'], to);
     copied(from, systemClock.monotonicMs() - began);
+    if (isRunning(dirname(dirname(from))))
+      say(`Warning: the cluster of ${from} is running. If a pod wrote to that volume, the copy may be inconsistent`);
+  }
+}
+
+/** Records that volumes were moved or copied into the cluster's folder, both there and in their objects. */
+export async function noteVolumeFolders(client: KubeClient, layout: Layout): Promise<void> {
+  const annotations = { [volumesFolderAnnotation]: layout.volumesDir };
+  for (const name of (await volumesElsewhere(client, layout)).map(keyOf)) {
+    if (!existsSync(join(layout.volumesDir, name))) continue;
+    const made = madeFileOf(layout.volumesDir, name);
+    makeFolderSync(dirname(made), 0o755);
+    writeFileSync(made, '');
+    await ifFound(client.resource(persistentVolumes).patch(name, 'merge', { metadata: { annotations } }));
   }
 }

@@ -1,4 +1,5 @@
 /** The steps that prepare, start and stop the components of this machine. */
+import { messageOf } from '../../../base/message-of.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts';
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
@@ -15,7 +16,7 @@ import { removeFence } from '../../members/recovery-fence.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
 import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/first-objects.ts';
 import { checkRestoredRanges } from '../objects/restored-ranges.ts';
-import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
+import { copyRestoredVolumes, noteVolumeFolders } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { checkAuthorities } from '../../state/pki/authorities.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
@@ -166,7 +167,15 @@ export const nodes: StepKind = {
 export const copyVolumes: StepKind = {
   text: () => 'copy any volumes of the restored backup that are missing here',
   async perform(_, { layout, client, progress, say }) {
-    await copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms));
+    await copyRestoredVolumes(client(), layout, say, (from, ms) => progress('volume', `copied from ${from} `, ms));
     await untilAnswered(() => checkRestoredRanges(client(), layout, say));
   },
+};
+
+export const noteVolumes: StepKind = {
+  text: () => 'record the new folder of any volumes that have moved',
+  perform: (_, { layout, client, say }) =>
+    noteVolumeFolders(client(), layout).catch((error: unknown) =>
+      say(`Warning: cannot record where the volumes are: ${messageOf(error)}. Run \`kuorum up\` again before a backup`),
+    ),
 };

@@ -19,6 +19,7 @@ const kinds = {
   objects: starts.objects,
   nodes: starts.nodes,
   'copy-volumes': starts.copyVolumes,
+  'note-volumes': starts.noteVolumes,
   reserve: members.reserve,
   heal: members.heal,
   'add-learner': members.addLearner,

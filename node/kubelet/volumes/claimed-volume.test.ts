@@ -146,7 +146,7 @@ void t.test('a volume’s folder is found by name, and is not recreated if it is
   await cp(join(top, 'first'), join(top, 'copy'), { recursive: true, verbatimSymlinks: true });
   t.equal(await (await open('copy')).folderOf(db), join(top, 'copy/shared/of-db'), 'a copy uses its own folder');
   const restored = await open('restored');
-  await t.rejects(restored.folderOf(db), { message: /"of-db" is missing. It was made at .*first.shared.of-db/ });
+  await t.rejects(restored.folderOf(db), { message: /"of-db" is missing. It was last at .*first.shared.of-db/ });
   t.equal(await restored.folderOf(db, true), join(restored.folder, 'of-db'), 'a simulated pod needs no data');
   await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'the simulated pod left no empty folder');
   await mkdir(join(top, 'restored/node/volumes/of-db'), { recursive: true });

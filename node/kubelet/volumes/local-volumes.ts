@@ -3,7 +3,7 @@ import { existsSync, readlinkSync, symlinkSync } from 'node:fs';
 import { chmod, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Node, PersistentVolume } from '../../../api/types/core-v1.ts';
-import { removalAnnotation, removalsOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
+import { lastPathOf, removalAnnotation, removalsOf, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { makeFolder, makeFolderSync } from '../../../base/files/make-folder.ts';
 import { removeFolder } from '../../../base/files/remove-folder.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -25,13 +25,16 @@ async function makeVolumeFolder(path: string): Promise<void> {
   await chmod(path, 0o777); // containers may run as any user
 }
 
+/** Returns the path of the empty file that records that `folder` has or had the volume. */
+export const madeFileOf = (folder: string, name: string): string => join(folder, '.made', name);
+
 /**
  * The volumes of the default StorageClass.
  * The node finds them by name and not by their recorded path, because the cluster's folder may have been moved.
  *
  *     pvc-…/         a volume's folder, created when the first pod uses it
  *     .made/id       a symlink whose target is a random id. The provisioner annotates new volumes with this id
- *     .made/pvc-…    an empty file for each volume that was ever made here
+ *     .made/pvc-…    an empty file for each volume that was ever here
  *
  * A volume without a folder counts as new only if its annotation matches `.made/id` and `.made` has no file for it.
  * Otherwise its data is lost or on another machine. We keep `.made/pvc-…` after the volume is deleted, because
@@ -60,7 +63,7 @@ export class LocalVolumes {
   /** Recreates a volume's deleted folder, empty, so that pods can mount it. Skips volumes never made in `folder`. */
   static async maybeRemake(folder: string, name: string): Promise<void> {
     const path = join(folder, name);
-    if (!existsSync(path) && existsSync(join(folder, '.made', name))) await makeVolumeFolder(path);
+    if (!existsSync(path) && existsSync(madeFileOf(folder, name))) await makeVolumeFolder(path);
   }
 
   /**
@@ -82,9 +85,9 @@ export class LocalVolumes {
   }
 
   /** Resolves with the volume's folder. Rejects if its data is missing, unless the pod that uses it is simulated. */
-  async folderOf({ metadata, spec }: PersistentVolume, isSimulated = false): Promise<string> {
-    const { name = '', annotations } = metadata ?? {};
-    const made = join(this.folder, '.made', name);
+  async folderOf(volume: PersistentVolume, isSimulated = false): Promise<string> {
+    const { name = '', annotations } = volume.metadata ?? {};
+    const made = madeFileOf(this.folder, name);
     const id = annotations?.[volumesIdAnnotation];
     const isNew = id !== undefined && !existsSync(made) && id === this.id;
     const found = this.#folders.map((folder) => join(folder, name)).find(existsSync);
@@ -93,7 +96,7 @@ export class LocalVolumes {
       await makeVolumeFolder(path);
       await writeFile(made, '');
     } else if (found === undefined && !isSimulated) {
-      const former = spec?.hostPath?.path === path ? '' : ` It was made at ${spec?.hostPath?.path}.`;
+      const former = lastPathOf(volume) === path ? '' : ` It was last at ${lastPathOf(volume)}.`;
       throw new MissingSourceError(
         `the data of volume "${name}" is missing.${former} Copy it to ${path}, or begin with an empty volume: mkdir -m 777 ${shellQuote(path)}`,
       );
