@@ -206,8 +206,8 @@ export class Transport {
     // serveGrpc gives each handler its requests as a MessageQueue
     await (stream.requests as MessageQueue<Uint8Array>).consume((bytes) => {
       if (this.#stopped) return;
-      // the member was removed while it was connected
-      if (isRemoved?.(from) === true) throw removedRefusal(from);
+      // a member that was removed while connected stays a peer for a moment, in which a leader can still hand over
+      if (isRemoved?.(from) === true && !this.#peers.has(from)) throw removedRefusal(from);
       const messages = this.#decode(from, bytes).filter(
         (message) => message.from === from && message.to === own.id && dropMessage?.('in', from, message) !== true,
       );

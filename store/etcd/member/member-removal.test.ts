@@ -89,6 +89,23 @@ void t.test('a removed member stops with a reason, and does not start again', as
   });
 });
 
+void t.test('each removed leader hands over, whichever member applies the removal first', async (t) => {
+  const { cluster, client } = await start(t, 5, { electionMs: 2000 });
+  for (let removals = 0; removals < 3; removals++) {
+    const leader = await cluster.leader();
+    const stays = cluster.members.find((member, i) => member !== undefined && i !== leader)!;
+    const removal = { ID: idOf(cluster, leader) };
+    const removed = cluster.members[leader]!.id;
+    await eventually(
+      'the leader is removed',
+      async () => (await refusal(client(leader).call('Cluster/MemberRemove', removal))) === 'accepted',
+    );
+    await eventually('another member leads', () => !['', removed].includes(stays.status().leader));
+    t.match(stays.describe().lastLeaderChange, { reason: /^leadership transfer/ });
+    await cluster.stopMember(leader);
+  }
+});
+
 void t.test('a member that was removed while down learns of its removal from its peers', async (t) => {
   const { cluster, client } = await start(t, 3);
   const leader = await cluster.leader();
