@@ -43,6 +43,8 @@ export interface MemberContext {
   readonly auth: Authorizer;
   /** aborts when the member begins to stop, so that its clients can switch to other members */
   readonly leaving: AbortSignal;
+  /** the calls of Lock and Campaign that have a key in a queue. A member that stops lets them delete their keys */
+  readonly lockWaiters: { count: number };
   readonly counts: MemberCounts;
   readonly askPeer: AskPeer;
   readonly limits: MemberLimits;

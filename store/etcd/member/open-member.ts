@@ -77,6 +77,7 @@ class Member implements EtcdMember {
   readonly #membership: Membership;
   readonly #joinTracker: JoinTracker;
   readonly #leaving = new AbortController();
+  readonly #lockWaiters = { count: 0 };
   #stateMachine!: StoreStateMachine;
   #hub!: WatchHub;
   #lessor!: Lessor;
@@ -197,6 +198,7 @@ class Member implements EtcdMember {
         log: this.#options.log,
         electionMs: this.#options.electionMs ?? memberDefaults.electionMs,
         pendingCommands: () => this.#proposer.pendingCommands,
+        lockWaiters: this.#lockWaiters,
       });
     }
     this.#ending.abort();
@@ -336,6 +338,7 @@ class Member implements EtcdMember {
       joinTracker: this.#joinTracker,
       auth: this.#auth,
       leaving: this.#leaving.signal,
+      lockWaiters: this.#lockWaiters,
       counts: new MemberCounts(this.#clock, this.#options.log, this.#options.slowRequestMs),
       askPeer: askPeerThrough(
         this.#platform.callPeer?.(this.#options.peerTls, this.#leaving.signal),

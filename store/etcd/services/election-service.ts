@@ -55,15 +55,13 @@ async function campaign(
 ): Promise<Loose<CampaignResponse>> {
   const { place, header, found } = await enter(calls, request, call);
   const { key, revision: rev, lease } = place;
-  try {
-    if (found !== undefined && !sameBytes(found, request.value)) {
-      await proclaim(calls, { key, rev, lease }, request.value, call);
-    }
-    await waitForTurn({ calls, hub: context.hub }, place, expired, call);
-  } catch (error) {
-    await resign(calls, { key, rev, lease }, call).catch(() => {});
-    throw error;
+  if (found !== undefined && !sameBytes(found, request.value)) {
+    await proclaim(calls, { key, rev, lease }, request.value, call).catch(async (error: unknown) => {
+      await resign(calls, { key, rev, lease }, call).catch(() => {});
+      throw error;
+    });
   }
+  await waitForTurn(context, calls, place, expired, call);
   return { header, leader: { name: request.name, key, rev, lease } };
 }
 

@@ -178,6 +178,22 @@ void t.test('Election: a cancelled call leaves the queue, and a lost lease is re
   await told;
 });
 
+for (const role of ['follower', 'leader']) {
+  void t.test(`waiting calls leave their queues when their member, a ${role}, stops`, async (t) => {
+    const { cluster, clients } = await threeMembers(t, 3, { electionMs: 2000 });
+    const stops = ((await cluster.leader()) + Number(role === 'follower')) % 3;
+    const stays = clients[(stops + 1) % 3]!;
+    await Promise.all([lock(stays, 'm').answer, campaign(stays, 'leads').answer]);
+    const refused = [lock(clients[stops]!, 'm'), campaign(clients[stops]!, 'waits')].map(({ answer }) =>
+      t.rejects<unknown>(answer, { code: 14, details: 'etcdserver: server stopped' }),
+    );
+    await Promise.all([standing(clients[stops]!, 'm', 2), standing(clients[stops]!, 'e', 2)]);
+    await cluster.stopMember(stops);
+    await Promise.all(refused);
+    t.strictSame([await queueLength(stays, 'm'), await queueLength(stays, 'e')], [1, 1]);
+  });
+}
+
 void t.test('with authentication, locking a name needs permission to write keys under it', async (t) => {
   const { cluster, clients } = await threeMembers(t, 1);
   const client = clients[0]!;

@@ -1,9 +1,12 @@
+import { linkedAbort } from '../../../base/abort.ts';
 import { type CallContext, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { RangeRequest, ResponseHeader, TxnResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
 import { sortOrder, sortTarget } from '../../mvcc/range.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
+import type { MemberContext } from '../driver/member-context.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import type { LocalCalls } from './local-calls.ts';
 import type { WatchHub, WatchOptions } from '../watches/watch-hub.ts';
 
@@ -89,10 +92,31 @@ export const whileHeld = (
 
 /**
  * Resolves with the current header once the queue has no older key. Rejects with `expired` as the error text if our own
- * key is deleted first, and with the signal's reason if the caller gives up.
+ * key is deleted first. Also rejects if the caller gives up or this member stops. It then deletes the key, which would
+ * block later waiters.
  */
 export async function waitForTurn(
-  { calls, hub }: { calls: LocalCalls; hub: WatchHub },
+  { hub, leaving, lockWaiters }: MemberContext,
+  calls: LocalCalls,
+  place: Place,
+  expired: string,
+  call: CallContext,
+): Promise<ResponseHeader | undefined> {
+  const { controller, unlink } = linkedAbort([call.signal, leaving]);
+  lockWaiters.count++;
+  try {
+    return await untilOldest({ calls, hub, signal: controller.signal }, place, expired, call);
+  } catch (error) {
+    await whileHeld(calls, place, {}, call).catch(() => {});
+    throw leaving.aborted ? etcdError('stopped') : error;
+  } finally {
+    lockWaiters.count--;
+    unlink();
+  }
+}
+
+async function untilOldest(
+  { calls, hub, signal }: { calls: LocalCalls; hub: WatchHub; signal: AbortSignal },
   { prefix, key, revision }: Place,
   expired: string,
   call: CallContext,
@@ -106,7 +130,7 @@ export async function waitForTurn(
     maxCreateRevision: revision - 1,
   };
   for (;;) {
-    call.signal.throwIfAborted();
+    signal.throwIfAborted();
     const { header, responses } = await calls.txn(
       { success: [{ requestRange: older }, { requestRange: { key, keysOnly: true } }] },
       call,
@@ -117,7 +141,7 @@ export async function waitForTurn(
     if (before === undefined) return header;
     const startRevision = (header?.revision ?? 0) + 1;
     const gone = [before.key, key].map((name) => ({ range: keyRange(name, undefined), noPut: true, startRevision }));
-    await nextEvent(hub, gone, call.signal);
+    await nextEvent(hub, gone, signal);
   }
 }
 

@@ -4,7 +4,7 @@ import type { Loose } from '../../../wire/proto/load.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { unary } from './service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { enter, waitForTurn, whileHeld } from './lock-queue.ts';
+import { enter, waitForTurn } from './lock-queue.ts';
 
 const noValue = new Uint8Array(0);
 /** etcd's error text */
@@ -17,14 +17,7 @@ async function lock(
   call: CallContext,
 ): Promise<Loose<LockResponse>> {
   const { place } = await enter(calls, { name, lease, value: noValue }, call);
-  try {
-    const header = await waitForTurn({ calls, hub: context.hub }, place, expired, call);
-    return { header, key: place.key };
-  } catch (error) {
-    // delete our key, or it would block later waiters
-    await whileHeld(calls, place, {}, call).catch(() => {});
-    throw error;
-  }
+  return { header: await waitForTurn(context, calls, place, expired, call), key: place.key };
 }
 
 /** v3lockpb.Lock: the server runs the mutex algorithm of etcd's client library for the caller. */
