@@ -47,6 +47,10 @@ export class StreamFailure extends Error {
   }
 }
 
+export async function* single<T>(item: T): AsyncIterable<T> {
+  yield item;
+}
+
 /** Returns the HTTP response for a request that failed before any part of its response was sent. */
 export function errorAnswer(error: unknown): HttpAnswer {
   const isOfStream = error instanceof StreamFailure;
@@ -57,6 +61,7 @@ export function errorAnswer(error: unknown): HttpAnswer {
   return {
     status: httpStatus[code],
     headers,
-    body: Buffer.from(JSON.stringify(isOfStream ? { error: status } : status)),
+    // the response of a stream is always chunked, because clients such as Patroni read it by chunks
+    body: isOfStream ? single(Buffer.from(JSON.stringify({ error: status }))) : Buffer.from(JSON.stringify(status)),
   };
 }

@@ -295,6 +295,9 @@ void t.test('the token can be sent as Grpc-Metadata-Authorization; a refused str
   const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
   t.strictSame(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
   t.strictSame(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
+  const refused = await fetch(`${locked.clientUrl(0)}/v3/maintenance/snapshot`, { method: 'POST' });
+  await refused.text();
+  t.equal(refused.headers.get('transfer-encoding'), 'chunked');
 });
 
 void t.test('a stopping member ends a watch with the error Unavailable', async (t) => {

@@ -16,7 +16,7 @@ import { messageFromJson } from '../../../wire/proto/from-json.ts';
 import { jsonPieces } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../state-machine/command.ts';
 import { etcdError } from '../state-machine/errors.ts';
-import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
+import { errorAnswer, gatewayStatus, single, StreamFailure } from './gateway-error.ts';
 import { GatewayCall } from './gateway-call.ts';
 import { responseBody } from './response-body.ts';
 import { gatewayRoutes } from './routes.ts';
@@ -107,10 +107,6 @@ async function unaryAnswer(
   } finally {
     call.end();
   }
-}
-
-async function* single(message: unknown): AsyncIterable<unknown> {
-  yield message;
 }
 
 /** Yields the requests, and calls `onFault` if the very first one is invalid, before the method has seen any. */
