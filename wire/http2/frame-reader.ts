@@ -52,6 +52,7 @@ export class FrameReader {
     while (bytes.length - at >= frameHeaderBytes) {
       const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!;
       if (length > defaultFrameBytes) {
+        if (bytes.toString('latin1', at, at + 7) === 'HTTP/1.') throw protocolError('the other side speaks HTTP/1');
         const text = `a frame of ${length} bytes: more than the announced limit of ${defaultFrameBytes}`;
         throw new ConnectionError(errorCode.frameSizeError, text);
       }

@@ -276,8 +276,10 @@ async function fetchIdentity(parts: IdentityParts): Promise<Identity> {
   for (let attempt = 0; attempt < joinAttempts; attempt++) {
     if (attempt > 0) await sleep(joinPauseMs, clock);
     const infos = await askOthers(parts, causes);
-    if (infos.length === 0)
-      trouble = ['could not retrieve cluster information from the given URLs', ...causes.values()].join('; ');
+    if (infos.length === 0) {
+      const reasons = ['could not retrieve cluster information from the given URLs', ...causes.values()].join('; ');
+      trouble = `${reasons}. All members must run Kuorum: it cannot join members of etcd`;
+    }
     for (const info of infos) {
       try {
         const { clusterId, restoredFor, members: joined } = info;
