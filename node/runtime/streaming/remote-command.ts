@@ -45,11 +45,13 @@ export function statusOf(exitCode: number): object {
   };
 }
 
+/** Makes the final status of a command that did not start. Python's clients need its `details`. */
 export const failureOf = (error: unknown): object => ({
   metadata: {},
   status: 'Failure',
-  message: messageOf(error),
+  message: `Internal error occurred: ${messageOf(error)}`,
   reason: 'InternalError',
+  details: { causes: [{ message: messageOf(error) }] },
   code: 500,
 });
 
