@@ -172,9 +172,14 @@ const mountRules: readonly Rule[] = [
     'Add the key to the ConfigMap or Secret, or correct the items of the volume.',
   ],
   [
+    /hostPath type check failed: (.*)\. A node has its own/,
+    'on its node, $1',
+    "A node has its own /tmp and /run. To use the machine's, list the path in nodes.readablePaths in cluster.yaml.",
+  ],
+  [
     /hostPath type check failed: (.*)/,
     'on its node, $1',
-    'Create the path on the node, correct it, or use the type DirectoryOrCreate.',
+    'Create the path on the node, correct it, or use the type DirectoryOrCreate or FileOrCreate.',
   ],
   [
     /is not bound/,
