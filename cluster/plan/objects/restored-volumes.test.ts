@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
+import type { PersistentVolume } from '../../../api/types/core-v1.ts';
 import { provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner, volumesIdAnnotation } from '../../../api/volumes/local-volumes.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -17,7 +18,7 @@ class OneVolumeCluster {
   readonly layout;
   readonly folder;
 
-  constructor(dataDir: string, volume) {
+  constructor(dataDir: string, volume: PersistentVolume) {
     const layout = layoutOn('a', 'A', dataDir);
     this.layout = { ...layout, config: { ...layout.config, machines: undefined } };
     this.folder = `${layout.volumesDir}/pvc-1`;
@@ -30,8 +31,8 @@ class OneVolumeCluster {
 
   async up() {
     const list = async () => ({ items: [this.volume] });
-    const patch = async (_name, _type, { metadata }) =>
-      Object.assign(this.volume.metadata.annotations, metadata.annotations);
+    const patch = async (_name: string, _type: string, { metadata }: PersistentVolume) =>
+      Object.assign(this.volume.metadata!.annotations!, metadata!.annotations);
     const client = { resource: () => ({ list, patch }) } as unknown as KubeClient;
     await copyRestoredVolumes(client, this.layout, ignore, ignore);
     await noteVolumeFolders(client, this.layout);
@@ -53,7 +54,7 @@ void t.test('after any copies and restores, a new cluster has the data of the cl
     mkdirSync(`${root}/${seed}`);
     const clusters = [await firstCluster(`${root}/${seed}/0`)];
     for (let step = 1; step <= 6; step++) {
-      const source = clusters[random.below(clusters.length)];
+      const source = clusters[random.below(clusters.length)]!;
       const next = new OneVolumeCluster(`${root}/${seed}/${step}`, source.volume);
       if (random.next() < 0.5) cpSync(source.layout.dataDir, next.layout.dataDir, { recursive: true });
       await next.up();
