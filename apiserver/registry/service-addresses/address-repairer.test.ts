@@ -57,6 +57,22 @@ async function start(t: Test, ...writes: Operation[][]) {
   return { write, repaired };
 }
 
+void t.test('the first check waits for the caches, but not for the next period', async (t) => {
+  const client = new MemoryEtcd().client();
+  await client.write({ guards: [], operations: created(1).slice(0, 1) });
+  const clock = new TestClock();
+  const storages = new Storages(client, '/registry', clock, silentLog);
+  t.teardown(() => storages.stop());
+  t.teardown(startAddressRepairer({ client, storages, clock, log: silentLog }));
+  clock.advance(5000);
+  const caches = [service, ipAddress].map((entry) => storages.of(entry).store.cache);
+  for (const cache of caches) cache.start();
+  await Promise.all(caches.map((cache) => cache.waitFor(0, Infinity)));
+  clock.advance(1000);
+  await setImmediate();
+  t.equal((await client.range({ key: keysOf(1)[0] })).kvs.length, 1);
+});
+
 void t.test('an unreadable Service keeps its reservations', async (t) => {
   const { repaired } = await start(t, created(1), [{ put: { key: serviceKey(1), value: Buffer.from('k8s:enc:') } }]);
   t.strictSame(await repaired(), keysOf(1));

@@ -76,13 +76,14 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
   };
 
   const check = async (): Promise<void> => {
-    if (!services.ready || !addresses.ready) return;
+    if (!services.ready || !addresses.ready) return checkSoon();
     unsubscribe ??= addresses.subscribe({
       event: ({ type }) => {
-        if (type === 'DELETED') cancelCheck ??= clock.after(deletionDelayMs, run);
+        if (type === 'DELETED') checkSoon();
       },
       reset: () => {
         unsubscribe = undefined;
+        checkSoon();
       },
     });
     const all = [objectsOf(services) as Service[], objectsOf(addresses) as IPAddress[]] as const;
@@ -90,14 +91,15 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
     for (const repair of repairs.map(prepare)) await repair();
     await releaseNodePorts(options);
   };
+  const checkSoon = (): void => void (cancelCheck ??= clock.after(deletionDelayMs, run));
   const run = (): void => {
+    cancelCheck?.();
     cancelCheck = undefined;
     check().catch((error: unknown) => log.warn({ err: error }, 'could not repair addresses; trying again later'));
   };
 
   const stopPeriod = clock.every(periodMs, run);
-  // delay the first check, so that the caches can fill
-  cancelCheck = clock.after(deletionDelayMs, run);
+  checkSoon();
   return () => {
     stopPeriod();
     cancelCheck?.();
