@@ -15,7 +15,7 @@ function ownsTerminal(): boolean {
 }
 
 /**
- * Calls `press` with each key, if the terminal is interactive. Ctrl-C and Ctrl-Z keep their meaning.
+ * Calls `press` with each key or pasted text, if the terminal is interactive. Ctrl-C and Ctrl-Z keep their meaning.
  * Returns false without a terminal.
  */
 export function listenToKeys(press: (key: string) => void): boolean {
@@ -28,8 +28,8 @@ export function listenToKeys(press: (key: string) => void): boolean {
   };
   stdin.on('data', (keys: Buffer) => {
     const key = String(keys);
-    if (key === controlC) process.kill(process.pid, 'SIGINT');
-    else if (key === controlZ) {
+    if (key.includes(controlC)) process.kill(process.pid, 'SIGINT');
+    else if (key.includes(controlZ)) {
       stdin.setRawMode(false);
       stdin.pause();
       process.kill(process.pid, 'SIGTSTP');
