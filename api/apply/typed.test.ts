@@ -107,7 +107,7 @@ void t.test('duplicates of a list item count as one field', (t) => {
   t.end();
 });
 
-void t.test('removeFields removes fields and items, but no parts of atomic values', (t) => {
+void t.test('removeFields removes fields and list items', (t) => {
   const object = { spec: { containers: [{ name: 'a', image: 'i' }, { name: 'b' }], hostname: 'h' } };
   const gone = setOf(
     ['f:spec', 'f:hostname'],

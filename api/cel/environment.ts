@@ -34,7 +34,7 @@ export interface StructDeclaration {
 /** Finds a type by name. A map would not do, because there are infinitely many names like `Object.<field path>`. */
 export type StructLookup = (name: string) => StructDeclaration | undefined;
 
-/** A set of functions, types and constants. */
+/** A set of functions and types. */
 export interface Library {
   /** each entry starts with a signature: `string.charAt(int): string`, `quantity(string): kubernetes.Quantity` */
   readonly functions: readonly FunctionEntry[];
@@ -67,7 +67,7 @@ const overloadOf = ([signature, run, cost]: FunctionEntry): Overload => {
 export class Environment {
   readonly #functions: ReadonlyMap<string, FunctionDeclaration>;
   readonly #variables: ReadonlyMap<string, CelType>;
-  readonly #constants: ReadonlyMap<string, CelType>;
+  readonly #typesByName: ReadonlyMap<string, CelType>;
   readonly #structs: readonly StructLookup[];
   /** true if expressions may use `cel.bind(name, value, expression)` */
   readonly hasBindings: boolean;
@@ -75,13 +75,13 @@ export class Environment {
   private constructor(
     functions: ReadonlyMap<string, FunctionDeclaration>,
     variables: ReadonlyMap<string, CelType>,
-    constants: ReadonlyMap<string, CelType>,
+    typesByName: ReadonlyMap<string, CelType>,
     structs: readonly StructLookup[],
     hasBindings: boolean,
   ) {
     this.#functions = functions;
     this.#variables = variables;
-    this.#constants = constants;
+    this.#typesByName = typesByName;
     this.#structs = structs;
     this.hasBindings = hasBindings;
   }
@@ -90,30 +90,30 @@ export class Environment {
 
   withLibraries(...libraries: readonly Library[]): Environment {
     const functions = new Map(this.#functions);
-    const constants = new Map(this.#constants);
+    const typesByName = new Map(this.#typesByName);
     for (const library of libraries) {
-      for (const type of library.types ?? []) constants.set(type.name, type);
+      for (const type of library.types ?? []) typesByName.set(type.name, type);
       for (const entry of library.functions) {
         const overload = overloadOf(entry);
         const { name } = overload;
         functions.set(name, { name, overloads: [...(functions.get(name)?.overloads ?? []), overload] });
       }
     }
-    return new Environment(functions, this.#variables, constants, this.#structs, this.hasBindings);
+    return new Environment(functions, this.#variables, typesByName, this.#structs, this.hasBindings);
   }
 
   withVariables(variables: Readonly<Record<string, CelType>>): Environment {
     const all = new Map([...this.#variables, ...Object.entries(variables)]);
-    return new Environment(this.#functions, all, this.#constants, this.#structs, this.hasBindings);
+    return new Environment(this.#functions, all, this.#typesByName, this.#structs, this.hasBindings);
   }
 
   withStructs(lookup: StructLookup): Environment {
     const structs = [...this.#structs, lookup];
-    return new Environment(this.#functions, this.#variables, this.#constants, structs, this.hasBindings);
+    return new Environment(this.#functions, this.#variables, this.#typesByName, structs, this.hasBindings);
   }
 
   withBindings(): Environment {
-    return new Environment(this.#functions, this.#variables, this.#constants, this.#structs, true);
+    return new Environment(this.#functions, this.#variables, this.#typesByName, this.#structs, true);
   }
 
   function(name: string): FunctionDeclaration | undefined {
@@ -135,7 +135,7 @@ export class Environment {
 
   /** Resolves a type name that an expression uses as a value, as in `type(x) == kubernetes.URL`. */
   typeNamed(name: string): { readonly type: CelType; readonly value: CelType } | undefined {
-    const value = this.#constants.get(name) ?? this.struct(name)?.type;
+    const value = this.#typesByName.get(name) ?? this.struct(name)?.type;
     return value === undefined ? undefined : { type: typeOf(value), value };
   }
 }

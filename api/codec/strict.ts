@@ -59,7 +59,7 @@ export function decodeStruct(
 ): StructDecoding {
   const context: Context = { duplicates, strictErrors: new Set() };
   const node: TypeNode = { kind: 'struct', name: schema.name, go: `v1.${schema.goName}` };
-  const object = decodeNode(value, node, root, context) as Record<string, unknown> | null;
+  const object = decodeNode(value, node, root, context) as Record<string, unknown> | undefined;
   return { object: object ?? finishStruct(schema, {}), strictErrors: [...context.strictErrors] };
 }
 
@@ -210,7 +210,7 @@ function decodeScalar(value: unknown, node: Scalar, place: Place): unknown {
     }
     case 'bytes':
       if (typeof value !== 'string') throw wrongType(value, node, place);
-      return canonicalBase64(value);
+      return checkedBase64(value);
     case 'quantity':
       return decodeQuantity(value);
     case 'intOrString':
@@ -239,12 +239,12 @@ function decodeTime(value: unknown, node: Scalar, place: Place): unknown {
 const base64Alphabet = /[^A-Za-z0-9+/]/;
 
 /** Checks base64 like Go: it requires padding and the standard alphabet, and ignores newlines. */
-function canonicalBase64(text: string): string {
+function checkedBase64(text: string): string {
   const compact = text.replaceAll(/[\r\n]/g, '');
   const body = compact.replace(/={0,2}$/, '');
   const wrong = base64Alphabet.exec(body);
   if (wrong !== null) throw new DecodeError(`illegal base64 data at input byte ${wrong.index}`);
-  if (compact.length % 4 !== 0 || body.length % 4 === 1) {
+  if (compact.length % 4 !== 0) {
     throw new DecodeError(`illegal base64 data at input byte ${Math.floor(compact.length / 4) * 4}`);
   }
   return compact;

@@ -3,24 +3,25 @@ import { isDns1035Label } from '../meta/names.ts';
 import type { CustomResourceDefinitionNames } from '../types/apiextensions-v1.ts';
 import { each, joinedMessages, kindName } from '../validation/field-checks.ts';
 
-const listed = (value: string, path: string): FieldError[] => joinedMessages(path, value, isDns1035Label(value));
-const label = (path: string, value: string | undefined): FieldError[] => (value ? listed(value, path) : []);
-
-const kindLabel = (path: string, value: string | undefined): FieldError[] => (value ? kindName(path, value) : []);
+const labelErrors = (value: string, path: string): FieldError[] => joinedMessages(path, value, isDns1035Label(value));
+const optionalLabelErrors = (value: string | undefined, path: string): FieldError[] =>
+  value ? labelErrors(value, path) : [];
+const optionalKindErrors = (value: string | undefined, path: string): FieldError[] =>
+  value ? kindName(path, value) : [];
 
 /** Validates spec.names or status.acceptedNames. */
 export function validateNames(names: CustomResourceDefinitionNames, path: string): FieldError[] {
   const errors = [
-    ...label(`${path}.plural`, names.plural),
-    ...label(`${path}.singular`, names.singular),
-    ...kindLabel(`${path}.kind`, names.kind),
-    ...kindLabel(`${path}.listKind`, names.listKind),
-    ...each(names.shortNames, `${path}.shortNames`, listed),
+    ...optionalLabelErrors(names.plural, `${path}.plural`),
+    ...optionalLabelErrors(names.singular, `${path}.singular`),
+    ...optionalKindErrors(names.kind, `${path}.kind`),
+    ...optionalKindErrors(names.listKind, `${path}.listKind`),
+    ...each(names.shortNames, `${path}.shortNames`, labelErrors),
   ];
   if (names.kind && names.kind === names.listKind) {
     errors.push(invalid(`${path}.listKind`, names.listKind, 'kind and listKind may not be the same'));
   }
-  return [...errors, ...each(names.categories, `${path}.categories`, listed)];
+  return [...errors, ...each(names.categories, `${path}.categories`, labelErrors)];
 }
 
 export const requiredNames = (names: CustomResourceDefinitionNames, path: string): FieldError[] =>

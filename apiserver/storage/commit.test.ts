@@ -56,9 +56,10 @@ void t.test('a create whose response is lost is not retried after another client
 });
 
 void t.test(
-  'after another API server cancels all in-flight creates (CreateFence), new creates work and detect existing names',
+  'a server can still create objects after another server’s lost create has moved the CreateFence',
   async (t) => {
     const etcd = new MemoryEtcd();
+    // each store loses its first write
     const other = await storeLosing(t, etcd, async () => {});
     await other.create(key, object);
     const store = await storeLosing(t, etcd, async () => {});
@@ -85,7 +86,7 @@ void t.test('an update whose response is lost happens once, whatever other clien
       for (let i = 0; i < times; i++, othersCount++) await other.update(key, increment);
     };
     const store = await storeLosing(t, etcd, async (write) => {
-      // apply our write either before or after the other client's identical changes
+      // our write may arrive before the other client's changes. Unless the object is deleted, it also arrives after them
       if (isDeleted || random.below(2) === 0) await write();
       await interfere(random.below(2) === 0 ? 1 : random.below(40));
       if (isDeleted) last = (await other.update(key, () => ({ object: 'delete' }))).object;

@@ -113,7 +113,8 @@ export class StoreProcesses {
 
   /** Starts a process with the same environment variables as the members. The caller must stop the process. */
   spawn(file: string, args: readonly string[], logFile: string): ChildProcess {
-    // drop the user's ETCD_* variables, such as ETCD_DATA_DIR, because they are meant for another store
+    // drop the user's ETCD_* variables, such as ETCD_DATA_DIR, because they are meant for another store.
+    // ETCD_GRPC_SERVER stays: it chooses Kuorum's gRPC server
     const inherited = Object.entries(process.env).filter(([name]) => !/^ETCD_(?!GRPC_SERVER$)/.test(name));
     const env = { ...componentEnvironment, ...Object.fromEntries(inherited), ...this.#options.env };
     const log = openSync(logFile, 'a');

@@ -38,7 +38,7 @@ export interface Observed {
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
   /** components whose Kuorum version is so old that it records no build ID. They cannot handle a new replica count */
-  readonly older: readonly string[];
+  readonly withoutBuildId: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
   /** for each running component, the old values that it still uses for settings that have changed since its start */
@@ -47,7 +47,7 @@ export interface Observed {
   readonly members: Readonly<Record<string, Membership>>;
   /** the replicas whose join was interrupted after they created their Raft log. They may be voters already */
   readonly halfJoined?: readonly string[];
-  /** true if any replica has ever had a Raft log */
+  /** true if any replica has ever had a Raft log. With an external store, true if the cluster exists */
   readonly hasStarted: boolean;
   /** true if the store's data was restored from a backup */
   readonly isRestored: boolean;
@@ -76,7 +76,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     unfinished: stored && unfinishedWork(layout),
     processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
     outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
-    older: running.filter((name) => buildOf(layout, name) === undefined),
+    withoutBuildId: running.filter((name) => buildOf(layout, name) === undefined),
     oldSettings: running.map((name) => oldSettingsOf(layout, name)),
     members: hasOwnStore(layout.config) ? members : {},
     halfJoined: layout.replicas

@@ -17,7 +17,7 @@ const run = (names: string[]) => Object.fromEntries(names.map((name) => [name, '
 const stopped: Observed = {
   stored: config,
   places: 3,
-  older: [],
+  withoutBuildId: [],
   outdated: [],
   mayNeedRouter: false,
   unfinished: undefined,
@@ -256,7 +256,7 @@ void t.test('plan refuses to start if a majority has lost its data', (t) => {
 void t.test('plan refuses to scale down to a single replica that was removed, or while an older version runs', (t) => {
   const removed = { ...stopped, members: { 'replica-1': 'removed' } } as const;
   t.throws(() => plan({ config: sized(1) }, removed), /replica-1 was removed. First run `kuorum member add replica-1`/);
-  const older = { ...stopped, processes: run(all), older: ['front', 'node-1'] };
+  const older = { ...stopped, processes: run(all), withoutBuildId: ['front', 'node-1'] };
   for (const replicas of [1, 5]) {
     t.throws(() => plan({ config: sized(replicas) }, older), /an older version runs \(front\). Run `kuorum upgrade`/);
   }

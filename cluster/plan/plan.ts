@@ -127,8 +127,8 @@ const removedNotes = (layout: Layout, observed: Observed, leaving: readonly stri
  * Refuses a resize while components of an older version run: an older balancer does not notice new replicas, and older
  * store members accept only one learner.
  */
-function checkCanResize({ older }: Observed): void {
-  const behind = older.filter((name) => name === 'front' || name.startsWith('replica-'));
+function checkCanResize({ withoutBuildId }: Observed): void {
+  const behind = withoutBuildId.filter((name) => name === 'front' || name.startsWith('replica-'));
   if (behind.length === 0) return;
   throw new UserError(
     `the number of replicas cannot change while an older version runs (${behind.join(', ')}). Run \`kuorum upgrade\` first`,

@@ -17,7 +17,10 @@ export const announced = (server: Announced): readonly (readonly [id: number, va
   [setting.maxHeaderListSize, server.headerListBytesMax],
 ];
 
-/** Returns the values in a SETTINGS frame that affect our sending; undefined for an ACK. Throws on an invalid frame. */
+/**
+ * Returns the values in a SETTINGS frame that affect our sending; undefined for an ACK. Throws on an invalid frame,
+ * but leaves the range of the initial window to send-windows.ts.
+ */
 export function checkedSettings(streamId: number, flags: number, payload: Buffer) {
   if (streamId !== 0) throw protocolError('SETTINGS must use stream 0');
   const isAck = (flags & frameFlag.ack) !== 0;

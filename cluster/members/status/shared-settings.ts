@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { yamlText } from '../../../base/text/yaml-text.ts';
-import { type FlagMap, namesPath } from '../../state/config/component-flags.ts';
+import { type FlagMap, isPathFlag } from '../../state/config/component-flags.ts';
 import { valuesOf } from '../../state/config/config-values.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { readLinkFile } from '../../state/config/machine-table.ts';
@@ -19,7 +19,7 @@ const ofReplicas = /^(apiServer\.|flags\.kube-|schedulerConfig$|cloud$)/;
 /** Formats flags without their file paths, which may differ between machines. */
 const flagsText = (flags: FlagMap): string =>
   Object.entries(flags)
-    .map(([name, value]) => (namesPath(name) ? `--${name}` : `--${name}=${String(value)}`))
+    .map(([name, value]) => (isPathFlag(name) ? `--${name}` : `--${name}=${String(value)}`))
     .sort()
     .join(' ');
 

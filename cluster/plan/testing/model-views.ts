@@ -72,7 +72,7 @@ export const observeHost = (host: Host, build = 0): Observed => ({
     ...Object.fromEntries(host.replicas.map(({ name, runs }) => [name, runs ? 'running' : 'stopped'])),
     ...(host.table && { link: host.isLinked ? 'running' : 'stopped' }),
   },
-  older: [],
+  withoutBuildId: [],
   outdated: host.replicas.filter((each) => each.runs && each.build < build).map(({ name }) => name),
   members: Object.fromEntries(
     host.replicas.flatMap((each) => (membershipOf(each) ? [[each.name, membershipOf(each)!]] : [])),

@@ -20,7 +20,7 @@ export const flagMap: TreeRule<FlagMap> = {
   },
 };
 
-export const namesPath = (flag: string): boolean =>
+export const isPathFlag = (flag: string): boolean =>
   flag !== 'runtime-config' && /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/.test(flag);
 
 /** Resolves the file paths in flags, relative to the folder of cluster.yaml. Leaves `-` (standard output) unchanged. */
@@ -28,7 +28,7 @@ export function withFlagPaths(flags: FlagMap, folder: string): FlagMap {
   const resolved = (text: string): string => (text === '' || text === '-' ? text : homePath(text, folder));
   return Object.fromEntries(
     Object.entries(flags).map(([name, value]) => {
-      if (!namesPath(name)) return [name, value];
+      if (!isPathFlag(name)) return [name, value];
       return [name, typeof value === 'string' ? resolved(value) : value.map(resolved)];
     }),
   );

@@ -318,7 +318,7 @@ const cases: readonly Case[] = [
   },
   { name: 'a power cut of the node', state: ended(137, 'Unknown'), what: 'restarts after its node was stopped' },
   {
-    name: 'a restart of the cluster is not a crash, even while the pod is not ready',
+    name: 'exit code 0 after a long run, as when the cluster restarts, is not a crash',
     state: { running: { startedAt: ago(2) } },
     restarts: 2,
     last: { terminated: { exitCode: 0, reason: 'Completed', startedAt: ago(90), finishedAt: ago(20) } },
@@ -418,7 +418,7 @@ void t.test('a container that was stopped with its node does not count as crashi
   }
   t.match(await problemsAfter(137, 40), /keeps crashing/, 'in the same sandbox');
   t.match(await problemsAfter(137, 10, newSandbox), /keeps crashing/, 'killed after the node started');
-  t.match(await problemsAfter(1, 40, newSandbox), /keeps crashing/, 'another exit code');
+  t.match(await problemsAfter(1, 40, newSandbox), /keeps crashing/, 'exit code 1 is a crash, even with a new sandbox');
 });
 
 const verdictsOn = async (pod: Pod, ...others: AnyObject[]): Promise<string[]> =>
@@ -557,22 +557,25 @@ void t.test('fieldInTemplate skips the volumes that a StatefulSet adds for its c
   t.equal(fieldInTemplate({ spec: { template: {} } }, 'spec.volumes.1'), 'spec.template.spec.volumes.1');
 });
 
-void t.test('a terminating claim names the workload that mounts it, even if its first pod does not', async (t) => {
-  const pods = [0, 1].map((i) =>
-    objectOf('v1/Pod', `db-${i}`, {
-      ...healthy(),
-      metadata: ownedBy('Database', 'db'),
-      spec: {
-        ...healthy().spec,
-        nodeName: 'n1',
-        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${i}` } }],
-      },
-    }),
-  );
-  const metadata = { deletionTimestamp: longAgo, finalizers: ['kubernetes.io/pvc-protection'] };
-  const [problem] = await problemsIn([...pods, objectOf('v1/PersistentVolumeClaim', 'data-1', { metadata })]);
-  t.equal(problem?.cause.why, 'It is kept while pods mount it: db-1.');
-});
+void t.test(
+  'a terminating claim names the pod that mounts it, even if that is not the workload’s first pod',
+  async (t) => {
+    const pods = [0, 1].map((i) =>
+      objectOf('v1/Pod', `db-${i}`, {
+        ...healthy(),
+        metadata: ownedBy('Database', 'db'),
+        spec: {
+          ...healthy().spec,
+          nodeName: 'n1',
+          volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${i}` } }],
+        },
+      }),
+    );
+    const metadata = { deletionTimestamp: longAgo, finalizers: ['kubernetes.io/pvc-protection'] };
+    const [problem] = await problemsIn([...pods, objectOf('v1/PersistentVolumeClaim', 'data-1', { metadata })]);
+    t.equal(problem?.cause.why, 'It is kept while pods mount it: db-1.');
+  },
+);
 
 void t.test('fieldInTemplate finds no template in a custom resource whose spec is null', async (t) => {
   t.equal(fieldInTemplate({ spec: null as never }, 'spec.containers.0.image'), undefined);
