@@ -60,3 +60,4 @@ export {
   refuseRemoved,
 } from './state/config/machine-table.ts';
 export { linkedClusters } from './state/project/state-home.ts';
+export { clusterUidIn, firstKey } from './state/layout/cluster-uid.ts';

@@ -39,7 +39,7 @@ export interface RestoreClusterOptions {
   readonly bumpRevision: number;
 }
 
-const instead = 'Use `etcdutl snapshot restore`';
+const instead = 'Use `etcdutl snapshot restore`, or restore into a new cluster without store.endpoints';
 const unchanged = 'Nothing was changed';
 
 function refuseRunning(layout: Layout): void {

@@ -1,13 +1,16 @@
 import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { changedKeys, valuesOf } from '../state/config/config-values.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
+import { clusterUidIn, firstKey } from '../state/layout/cluster-uid.ts';
 import type { Layout } from '../state/layout/layout.ts';
+import { restoredRevisionOf } from '../state/layout/state.ts';
 import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
-import { askEtcd, authRefusal, hasClusterKey } from '../members/status/ask-etcd.ts';
+import { askEtcd, authRefusal, readFirstKey } from '../members/status/ask-etcd.ts';
 import { runningComponents } from '../processes/processes.ts';
 import { foundersOfLeftData } from './leftover-data.ts';
 
@@ -35,11 +38,11 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
     throw new UserError('store.certFile and store.keyFile must be used together');
 }
 
-/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, or if it is kine. */
-async function hasClusterData(config: ClusterConfig): Promise<boolean> {
+/** Reads the key that every cluster has. Rejects if no endpoint allows a read, or if the store is kine. */
+async function firstKeyIn(config: ClusterConfig): Promise<RangeResponse> {
   try {
     const answer = await askEtcd(config, async (client) =>
-      (await isKine(client, askTimeoutMs / 2)) ? 'kine' : hasClusterKey(client, askTimeoutMs),
+      (await isKine(client, askTimeoutMs / 2)) ? 'kine' : readFirstKey(client, askTimeoutMs),
     );
     if (answer === 'kine') throw new UserError(`store.endpoints: ${kineRefusal}`);
     return answer;
@@ -52,6 +55,22 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
       'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are valid for its client port';
     throw new UserError(`no etcd of store.endpoints answers:${reasons}\n${next}`);
   }
+}
+
+/** Returns why the etcd's data cannot be a recent snapshot of the cluster's own store, or undefined. */
+async function misfitOf({ dataDir, replicas }: Layout, { header, kvs }: RangeResponse): Promise<string | undefined> {
+  if (kvs[0] === undefined) return 'has no data of this cluster';
+  const { readStoredKey } = await import('../../store/etcd/member/member.ts');
+  for (const { dir } of replicas) {
+    const own = await readStoredKey(dir, firstKey).catch(() => undefined); // damage may be the reason for the move
+    if (own?.value === undefined) continue;
+    const uids = [clusterUidIn(own.value), clusterUidIn(kvs[0].value)];
+    if (!uids.includes(undefined) && uids[0] !== uids[1]) return 'has the data of another cluster';
+    const restored = restoredRevisionOf(dataDir);
+    const isOlder = (header?.revision ?? 0) < restored && restored <= own.revision;
+    return isOlder ? "has data from before this cluster's last restore or recovery" : undefined;
+  }
+  return undefined;
 }
 
 /** Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data. */
@@ -75,10 +94,10 @@ export async function checkStore(
   const defaults = valuesOf(parseClusterConfig('', ''), keysOfOwnStore);
   const unused = changedKeys(defaults, valuesOf(config, keysOfOwnStore));
   if (unused.length > 0) say(`These keys have no effect with store.endpoints: ${unused.join(', ')}`);
-  const hasData = await hasClusterData(config);
-  if (wasOwn && !hasData && everStarted(existing).length > 0) {
-    throw new UserError(`the etcd of store.endpoints has no data of this cluster. Move it there first, as in ${guide}`);
-  }
-  if (existing === undefined && hasData)
+  const found = await firstKeyIn(config);
+  const misfit = wasOwn && everStarted(existing).length > 0 ? await misfitOf(existing, found) : undefined;
+  if (misfit !== undefined)
+    throw new UserError(`the etcd of store.endpoints ${misfit}. Move this cluster's data there first, as in ${guide}`);
+  if (existing === undefined && found.kvs.length > 0)
     say('The etcd of store.endpoints already holds the data of a cluster. The new cluster will use that data');
 }

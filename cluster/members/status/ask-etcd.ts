@@ -2,8 +2,10 @@ import { messageOf } from '../../../base/user-error.ts';
 import { callEtcd } from '../../../store/etcd/client/call-etcd.ts';
 import { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import { pemTls } from '../../../wire/grpc/tls.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import { externalTls } from '../../state/config/external-store.ts';
+import { firstKey } from '../../state/layout/cluster-uid.ts';
 
 export const authRefusal = /etcdserver: (user name is empty|permission denied)/;
 
@@ -27,13 +29,8 @@ export async function askEtcd<T>(config: ClusterConfig, ask: (client: GrpcClient
   }
 }
 
-/** Every cluster writes this key at its first start. */
-const firstKey = '/registry/namespaces/kube-system';
-
-export async function hasClusterKey(client: GrpcClient, timeoutMs: number): Promise<boolean> {
-  const request = { key: Buffer.from(firstKey), countOnly: true };
-  return (await callEtcd<{ count: number }>(client, 'KV/Range', request, timeoutMs)).count > 0;
-}
+export const readFirstKey = (client: GrpcClient, timeoutMs: number): Promise<RangeResponse> =>
+  callEtcd(client, 'KV/Range', { key: firstKey }, timeoutMs);
 
 /** Returns the external etcd's own errors, such as alarms, or why it cannot be read. */
 export async function etcdProblems(config: ClusterConfig, timeoutMs: number): Promise<string[]> {
@@ -45,7 +42,7 @@ export async function etcdProblems(config: ClusterConfig, timeoutMs: number): Pr
         (answer) => answer.errors,
         () => [],
       );
-      await hasClusterKey(client, timeoutMs);
+      await readFirstKey(client, timeoutMs);
       return errors;
     });
   } catch (error) {

@@ -13,7 +13,7 @@ export type { EtcdMemberOptions } from '../options/member-options.ts';
 export type { EtcdMember } from './etcd-member.ts';
 export { bumpRevision } from './bump-revision.ts';
 export { forceNewCluster } from './force-new-cluster.ts';
-export { bestSurvivor, holdsMember, lacksMemberData, readSurvivor, removalText } from './survivor.ts';
+export { bestSurvivor, holdsMember, lacksMemberData, readStoredKey, readSurvivor, removalText } from './survivor.ts';
 export type { Survivor } from './survivor.ts';
 export type { MemberDescription } from '../services/describe.ts';
 export { etcdVersion } from '../options/version.ts';

@@ -75,6 +75,16 @@ function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreS
   });
 }
 
+/** Reads a key from a stopped member's store, which may lack the last entries of its log. */
+export async function readStoredKey(
+  dataDir: string,
+  key: Uint8Array,
+): Promise<{ value?: Uint8Array; revision: number }> {
+  const { mvcc } = (await readStore(dataDir)).state;
+  const [found] = mvcc.range({ key }).kvs;
+  return { value: found?.value, revision: mvcc.revision };
+}
+
 /** Like `readSurvivor`, for a caller that has locked the directory. */
 export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   checkDataVersion(dataDir);
