@@ -23,6 +23,7 @@ import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { kuorumProgram } from '../../testing/local-cluster.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { firstKey } from '../../cluster/state/layout/cluster-uid.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { backUp, backUpEvery } from './backup-schedule.ts';
 import { saveSnapshot } from './save-snapshot.ts';
@@ -64,6 +65,23 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   }
   const found = readdirSync(to).sort();
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
+});
+
+void t.test('the last backup of each earlier cluster stays', async (t) => {
+  const url = (await oneMember(t)).clientUrl(0);
+  const client = new TestClient(url);
+  t.teardown(() => client.close());
+  const options = { address: addressOf(url), directory: join(directory, 'reset'), keep: 2, signal: never };
+  const lasts: string[] = [];
+  const files: string[] = [];
+  for (const backups of [3, 1, 4]) {
+    await client.call('KV/Put', { key: firstKey, value: bytes(`{"metadata":{"uid":"${crypto.randomUUID()}"}}`) });
+    const { header } = await client.call<{ header: { revision: number } }>('KV/Range', { key: firstKey });
+    await client.call('KV/Compact', { revision: header.revision, physical: true });
+    for (let i = 0; i < backups; i++) files.push((await backUp(options)).file);
+    lasts.push(files.at(-1)!);
+  }
+  t.strictSame(files.filter(existsSync), [...lasts.slice(0, -1), ...files.slice(-2)]);
 });
 
 void t.test('without --keep, each run deletes at most one old backup', async (t) => {

@@ -6,9 +6,10 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rfc3339, sleepOrAdvance, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
-import type { BackupStatus } from '../../store/etcd/backup/backup-file.ts';
+import type { BackupFile, BackupStatus } from '../../store/etcd/backup/backup-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
+import { clusterUidIn, firstKey } from '../../cluster/files.ts';
 import { readableErrorText } from '../../cluster/process.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText } from './status-text.ts';
@@ -64,16 +65,35 @@ function claimName(directory: string): { name: string; part: string } {
   }
 }
 
-/** Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. */
-function prune(directory: string, saved: string, keep: number | undefined): Pick<Backup, 'removed' | 'ahead'> {
+/** Undefined if the backup has no data of a Kubernetes cluster. */
+function clusterUidOf(backup: BackupFile): string | undefined {
+  return clusterUidIn(backup.records().find(({ kv }) => firstKey.equals(kv.key))?.kv.value);
+}
+
+/**
+ * Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. The last
+ * backup of another cluster stays too, because a schedule outlives `kuorum reset`.
+ */
+async function prune(
+  { directory, keep }: Pick<BackupOptions, 'directory' | 'keep'>,
+  saved: string,
+  ownUid: string | undefined,
+): Promise<Pick<Backup, 'removed' | 'ahead'>> {
   const names = readdirSync(directory)
     .filter((name) => namePattern.test(name))
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
   const surplus = names.slice(0, behind).slice(0, -(keep ?? defaultKeep));
-  // without --keep, remove at most one file, because another schedule may keep a longer history in this folder
-  const removed = keep === undefined ? surplus.slice(0, 1) : surplus;
-  for (const name of removed) rmSync(join(directory, name), { force: true });
+  const uidAt = (i: number) => withBackup(join(directory, names[i]!), clusterUidOf).catch(() => undefined);
+  const removed: string[] = [];
+  for (const [i, name] of surplus.entries()) {
+    const uid = await uidAt(i);
+    if (uid !== undefined && uid !== ownUid && uid !== (await uidAt(i + 1))) continue;
+    rmSync(join(directory, name), { force: true });
+    removed.push(name);
+    // without --keep, remove at most one file, because another schedule may keep a longer history in this folder
+    if (keep === undefined) break;
+  }
   const now = currentStamp();
   return { removed, ahead: names.filter((name) => stampOf(name) > now) };
 }
@@ -87,7 +107,7 @@ const byTime = (a: string, b: string): number =>
 
 /** Saves a backup, verifies it, and renames it to its final name. Only then removes old ones. */
 export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
-  const { directory, keep, signal } = options;
+  const { directory, signal } = options;
   const address = options.address.latest?.() ?? options.address;
   const { name, part } = withErrorPrefix(`--to ${directory}`, () => {
     makeFolderSync(directory, 0o700);
@@ -96,13 +116,17 @@ export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): 
   });
   const file = join(directory, name);
   let status: BackupStatus | undefined;
+  let uid: string | undefined;
   const check = async (whole: string): Promise<void> => {
     // reads the whole file, as a restore does, and throws if it is damaged
-    status = await withBackup(whole, (backup) => backup.status());
+    await withBackup(whole, (backup) => {
+      status = backup.status();
+      uid = clusterUidOf(backup);
+    });
   };
   await saveSnapshot({ address, file, part, upToDate: true, check, signal });
   if (status === undefined) throw new Error(`${file} was not verified`);
-  return { file, status, ...prune(directory, name, keep) };
+  return { file, status, ...(await prune(options, name, uid)) };
 }
 
 const say = (text: string): void => print(`${rfc3339(systemClock.nowMs())} ${text}`);
