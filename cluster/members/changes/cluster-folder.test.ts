@@ -1,8 +1,8 @@
-import { cpSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { parseClusterConfig } from '../../state/config/cluster-config.ts';
-import { saveState } from '../../state/layout/state.ts';
+import { loadDescription, parseClusterConfig } from '../../state/config/cluster-config.ts';
+import { loadState, saveState } from '../../state/layout/state.ts';
 import { dataDirFor, withClusterFolder } from './cluster-folder.ts';
 
 void t.test('a refused command unlinks the project only from a data folder without data', async (t) => {
@@ -45,4 +45,41 @@ void t.test('a copy of a project leaves the data of an earlier project at its pa
     [earlier, copy].map((dataDir) => readdirSync(join(dataDir, 'node-volumes'))),
     [['of-b'], ['of-a']],
   );
+});
+
+/** Creates the project `a` with this cluster.yaml. `configIn` returns the stored settings that a command gets. */
+async function projectWith(root: string, yaml: string) {
+  process.env['XDG_STATE_HOME'] = join(root, 'state');
+  const inProject = <T>(name: string, work: (dataDir: string) => T) =>
+    withClusterFolder(
+      { folder: join(root, name, '.kuorum'), isDefault: true },
+      async (dataDir) => work(dataDir),
+      () => {},
+    );
+  writeFileSync(join(root, 'a', 'cluster.yaml'), yaml);
+  await inProject('a', (dataDir) => {
+    saveState({ ...loadDescription(join(root, 'a', 'cluster.yaml')).config, dataDir });
+    mkdirSync(join(dataDir, 'node-volumes'));
+  });
+  return { configIn: (name: string) => inProject(name, (dataDir) => loadState(dataDir).config) };
+}
+
+void t.test('the paths inside a project follow its copy and its move, and no others', async (t) => {
+  const root = t.testdir({ a: {} });
+  const { configIn } = await projectWith(root, 'nodes: {writablePaths: [., data, ../a2]}');
+  const pathsOf = (name: string) => [name, `${name}/data`, 'a2'].map((path) => join(root, path));
+  cpSync(join(root, 'a'), join(root, 'copy'), { recursive: true });
+  t.strictSame((await configIn('copy')).nodes.writablePaths, pathsOf('copy'));
+  t.strictSame((await configIn('a')).nodes.writablePaths, pathsOf('a'));
+  renameSync(join(root, 'a'), join(root, 'moved'));
+  t.strictSame((await configIn('moved')).nodes.writablePaths, pathsOf('moved'));
+});
+
+void t.test('a project on an external etcd can be moved, but not copied', async (t) => {
+  const root = t.testdir({ a: {} });
+  const { configIn } = await projectWith(root, 'store: {endpoints: [http://127.0.0.1:1]}');
+  cpSync(join(root, 'a'), join(root, 'copy'), { recursive: true });
+  await t.rejects(configIn('copy'), /Both projects would change the same data/);
+  rmSync(join(root, 'a'), { recursive: true });
+  await t.resolves(configIn('copy'));
 });

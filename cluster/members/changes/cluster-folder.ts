@@ -5,6 +5,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { copyAsRoot } from '../../../node/namespaces/container-files.ts';
+import { requireOwnStore } from '../../state/config/external-store.ts';
 import { refuseOnMachines } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
 import { hasLog } from '../lost-replicas.ts';
@@ -24,6 +25,8 @@ import {
   originOf,
   originalOf,
   projectOrigin,
+  withProjectPaths,
+  type Origin,
 } from '../../state/project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
@@ -45,9 +48,24 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
   return dataDir === folder && isDefault && !isDataDirItself(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
 }
 
+const ownEtcdAdvice =
+  'Both projects would change the same data. Run `kuorum reset` here, and remove store.endpoints or name another etcd';
+
 const copiedNames = /^(pki|node-volumes|replica-\d+|(membership|recovered)\.json)$/;
 /** the user's edits, the list of merged contexts, and the replica data that was set aside */
 const movedNames = /^(kubeconfig|merged\.json|replica-\d+\.[\w-]+-\d{8}T\d{6}Z(-\d+)?)$/;
+
+/**
+ * Makes a moved or copied cluster belong to the project of `folder`. Settings that named files of the former project
+ * then name those of this one. If cluster.yaml still has the old paths, `up` treats them as edits.
+ */
+function bindToProject(dataDir: string, folder: string): void {
+  const origin = originOf(dataDir);
+  const { stateFile } = loadState(dataDir);
+  writeWholeSync(stateFile, withProjectPaths(readFileSync(stateFile, 'utf8'), origin, folder));
+  const moved = JSON.parse(withProjectPaths(JSON.stringify(origin), origin, folder)) as Origin;
+  noteOrigin(dataDir, { ...moved, ...projectOrigin(folder) });
+}
 
 /** Returns the nodes' folders with data of hostPath volumes: their own /tmp, and their substitutes for other paths. */
 const hostPathFolders = (dataDir: string): string[] =>
@@ -72,14 +90,16 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
           `\`kuorum down --data-dir ${shellQuote(from)}\`. To begin with an empty one, run \`kuorum reset\` here`,
       );
     }
-    // an existing folder may hold the data of an earlier project that has lost its cluster.json
-    const to = freeDataDir(folder, existsSync);
     // the project may have been moved with `cp` and `rm`; `kuorum prune` then deletes whatever stays behind
     const isMoved = hasLostProject(from);
+    if (!isMoved) requireOwnStore(layout.config, 'a copy of the project', ownEtcdAdvice);
+    // an existing folder may hold the data of an earlier project that has lost its cluster.json
+    const to = freeDataDir(folder, existsSync);
     const names = namesIn(from).filter((name) => copiedNames.test(name) || (isMoved && movedNames.test(name)));
     await copyAsRoot(from, [...names, ...hostPathFolders(from)], to);
-    noteOrigin(to, { ...originOf(from), ...projectOrigin(folder) });
+    noteOrigin(to, originOf(from));
     writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
+    bindToProject(to, folder);
     linkTo(to, folder);
     // the copy now owns the merged contexts, so pruning the original must not remove them from users' kubeconfigs
     if (isMoved) rmSync(layout.mergedFile, { force: true });
@@ -118,7 +138,10 @@ export async function withClusterFolder<T>(
   const inFolder = async (): Promise<T> => {
     try {
       if (isLinked) {
+        const hasMoved = hasCluster(dataDir) && isProjectUnreachable(dataDir);
         linkTo(dataDir, folder);
+        // running components keep the old paths, so `up` must still report them as changed settings
+        if (hasMoved && runningComponents(loadState(dataDir)).length === 0) bindToProject(dataDir, folder);
         noteOrigin(dataDir, projectOrigin(folder));
         // the project folder is gone or inaccessible, but the cluster is still in use, so forget that folder
       } else if (isProjectUnreachable(dataDir)) noteOrigin(dataDir, { links: undefined });

@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { nearestExisting } from '../../../base/files/nearest-existing.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -50,6 +50,16 @@ function idOf(folder: string): NonNullable<Origin['linksId']> {
 
 /** Returns the fields that make `folder` the `.kuorum` of a cluster's project. */
 export const projectOrigin = (folder: string): Origin => ({ links: realpathSync(folder), linksId: idOf(folder) });
+
+/** Returns JSON `text` with each path in the project of `from` replaced by that path in the project of `folder`. */
+export function withProjectPaths(text: string, { links: from }: Origin, folder: string): string {
+  if (from === undefined) return text;
+  const before = dirname(from);
+  const after = dirname(realpathSync(folder));
+  const moved = (_key: string, value: unknown): unknown =>
+    typeof value === 'string' && `${value}/`.startsWith(`${before}/`) ? after + value.slice(before.length) : value;
+  return before === after ? text : `${JSON.stringify(JSON.parse(text, moved), null, 2)}\n`;
+}
 
 /** True if the cluster's project was deleted, or was moved and `kuorum up` has not run in the new place. */
 export function hasLostProject(dataDir: string): boolean {
