@@ -147,7 +147,9 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
     ...warnings,
     ...(existing === undefined && options.dataDir === undefined ? formerClusterNotes(file, dataDir) : []),
     ...(kept.length > 0
-      ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
+      ? [
+          `Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again or edit those keys`,
+        ]
       : []),
     ...(place.file !== undefined && homePath(place.file) !== homePath(file)
       ? [`This cluster is configured by ${file}. To use ${place.file} instead, add -f ${shellQuote(place.file)}`]

@@ -45,6 +45,21 @@ void t.test('a start stops waiting for a node whose writes are refused, but lets
   t.equal(await faultWith('etcdserver: request timed out', 500, 35_000), undefined);
 });
 
+void t.test('a start stops waiting for a node if only the updates of the Node itself are refused', async (t) => {
+  let nowMs = 0;
+  const request = async (_method: string, path: string) => {
+    if (!path.includes('/status')) throw new ApiError(500, '', 'failed calling webhook "gate"');
+  };
+  const client = { resource: () => ({ get: async () => ({}), create: async () => ({}) }), request };
+  const check = nodeCheck(layoutOf(parseClusterConfig('', 'c')), client as never, 'node-1', {
+    monotonicMs: () => nowMs,
+  });
+  nowMs = 10_000;
+  t.equal(await check(), 'Ready is not set');
+  nowMs = 30_000;
+  await t.rejects(check(), /writes of its Node are refused: .*gate/);
+});
+
 void t.test('the readiness of a fleet counts only its own nodes that are not halted', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 60}', 'c'), dataDir: t.testdir() });
   const status = { conditions: [{ type: 'Ready', status: 'True' }] };

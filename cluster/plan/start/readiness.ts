@@ -26,11 +26,12 @@ const stillTainted = 'the node still has the taint node.kubernetes.io/not-ready'
 /** The store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
 export class BlockedNodeError extends UserError {}
 
-/** Repeats a kubelet's first write as a dry run. */
-async function tryNodeWrite(client: KubeClient, name: string): Promise<void> {
+/** Repeats a kubelet's first writes as dry runs. It updates the Node itself only if needed, so we try that late. */
+async function tryNodeWrite(client: KubeClient, name: string, isLate: boolean): Promise<void> {
   const node = await ifFound(client.resource(nodes).get(name));
   if (node === undefined) await client.request('POST', '/api/v1/nodes?dryRun=All', { metadata: { name } });
   else await client.request('PUT', `/api/v1/nodes/${name}/status?dryRun=All`, node);
+  if (node !== undefined && isLate) await client.request('PUT', `/api/v1/nodes/${name}?dryRun=All`, node);
 }
 
 /** Throws if waiting cannot make the node ready. */
@@ -43,7 +44,7 @@ async function refuseBlocked(client: KubeClient, node: string, waitedMs: () => n
   const alarm = typeof answer === 'string' ? alarmBehind(answer) : undefined;
   if (alarm !== undefined)
     throw new BlockedNodeError(`${node} cannot start, because ${alarm.text}\n    ${alarm.advice}`);
-  await tryNodeWrite(client, node).catch((error: unknown) => {
+  await tryNodeWrite(client, node, waitedMs() >= webhookStartMs).catch((error: unknown) => {
     if (!isRefusedWrite(error) || (isWebhookDown(error) && waitedMs() < webhookStartMs)) return;
     throw new BlockedNodeError(
       `${node} cannot start, because writes of its Node are refused: ${error.message}\n` +
