@@ -22,7 +22,7 @@ export class GroupedChanges {
     this.#takeAway = takeAway;
   }
 
-  /** Resolves when `work` and its deletions are done. */
+  /** Settles when `work` and its deletions are done and the lease is released, so that the process may exit. */
   run(work: () => Promise<readonly string[]>): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject });
@@ -39,6 +39,7 @@ export class GroupedChanges {
   async #runGroup(): Promise<void> {
     let group: Change[] = [];
     const deleting: Change[] = [];
+    const settlers: (() => void)[] = [];
     try {
       const deletions = await withLease(this.#lease, async () => {
         group = this.#waiting;
@@ -49,13 +50,13 @@ export class GroupedChanges {
             const own = await change.work();
             for (const each of own) found.add(each);
             if (own.length > 0) deleting.push(change);
-            else change.resolve();
+            else settlers.push(change.resolve);
           } catch (error) {
-            change.reject(error);
+            settlers.push(() => change.reject(error));
           }
         }
         return found.size === 0 ? [] : this.#takeAway(found);
-      });
+      }).finally(() => settlers.forEach((settle) => settle()));
       // the next batch need not wait for the deletions
       void this.#delete(deletions, deleting);
     } catch (error) {

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { readdirSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
+import { sleep } from '../../base/clock.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
@@ -94,6 +96,61 @@ void t.test('concurrent pulls download each layer once, even if several images s
   const ids = (await Promise.all(pulls)).map(({ id }) => id);
   t.strictSame(new Set(ids), new Set([digestOf(one.config), digestOf(two.config)]));
   for (const layer of [...one.layers, ...two.layers]) t.equal(blobRequests(registry, digestOf(layer)).length, 1);
+});
+
+/** Starts a pull of `app:dev`, whose layer arrives when the caller says so. */
+async function slowPull(registry: TestRegistry, store: ImageStore, file: string) {
+  const image = makeImage([[file]]);
+  const layer = image.layers[0]!;
+  registry.putImage('dev', image);
+  const asked = Promise.withResolvers<ServerResponse>();
+  const { intercept } = registry;
+  registry.intercept = (request, response) => {
+    if (!request.url!.endsWith(digestOf(layer))) return intercept(request, response);
+    asked.resolve(response);
+    return true;
+  };
+  const pull = store.pull(`${registry.host}/app:dev`);
+  const response = await asked.promise;
+  await sleep(5); // the next pull begins in a later millisecond
+  const finish = () => {
+    response.end(layer);
+    return pull;
+  };
+  return { id: digestOf(image.config), finish };
+}
+
+void t.test('the pull that began last names the image, in whatever order the pulls end', async (t) => {
+  for (const order of ['012', '021', '102', '120', '201', '210']) {
+    await t.test(order, async (t) => {
+      const { registry, store } = await setup(t);
+      const pulls = [];
+      for (const file of ['a', 'b', 'c'])
+        pulls.push(await slowPull(registry, await ImageStore.open(store.folder), file));
+      for (const i of order) t.equal((await pulls[Number(i)]!.finish()).id, pulls[Number(i)]!.id);
+      t.equal((await store.resolve(`${registry.host}/app:dev`))?.id, pulls[2]!.id);
+    });
+  }
+});
+
+void t.test('a pull that joins a slow one gets what the tag names by then', async (t) => {
+  const { registry, store } = await setup(t);
+  const old = await slowPull(registry, store, 'old');
+  const image = makeImage([['new']]);
+  registry.putImage('dev', image);
+  const pulls = [1, 2, 3].map(() => store.pull(`${registry.host}/app:dev`, undefined, { isForced: true }));
+  await old.finish();
+  for (const { id } of await Promise.all(pulls)) t.equal(id, digestOf(image.config));
+  t.equal(registry.requests.filter((line) => line === 'GET /v2/app/manifests/dev').length, 2);
+});
+
+void t.test('a pull holds no lease when it ends, so its process may exit', async (t) => {
+  const { registry, store } = await setup(t);
+  registry.putImage('v1', makeImage([['app']]));
+  for (const round of ['first', 'unchanged']) {
+    await store.pull(`${registry.host}/app:v1`);
+    t.strictSame(readdirSync(join(store.folder, 'leases')), [], round);
+  }
 });
 
 void t.test('a download continues after a broken connection', async (t) => {

@@ -1,7 +1,7 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
-import { systemClock } from '../../base/clock.ts';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { objectIn } from '../../base/json-object.ts';
 import { digestOf, hexOf, isDigest } from './digest.ts';
@@ -13,6 +13,8 @@ export interface ImageRecord {
   readonly image: string;
   /** in a name's record: true if the image was loaded from a file, not pulled from a registry */
   readonly isLoaded?: true;
+  /** in a name's record: when the load or pull began. Older versions do not record it */
+  readonly sinceMs?: number;
   /** in a container's record: the data folder of the node that runs the container */
   readonly holder?: string;
   /** in a container's record: the names that the image had when the container was created */
@@ -40,6 +42,15 @@ export const idsIn = (records: readonly ImageRecord[]): Set<string> => new Set(r
 export function idsInUse(uses: readonly ImageRecord[], names: readonly ImageRecord[]): Set<string> {
   const used = new Set(uses.flatMap((use) => use.names ?? []));
   return idsIn([...uses, ...names.filter(({ name }) => used.has(name))]);
+}
+
+/**
+ * True if a pull must not write `own`, because a load or pull that began later has given the name to another image.
+ * A time in the future does not count: the clock was set back.
+ */
+export function isOvertaken(own: ImageRecord, records: readonly ImageRecord[]): boolean {
+  const { sinceMs = 0 } = records.find(({ name, image }) => name === own.name && image !== own.image) ?? {};
+  return !own.isLoaded && sinceMs > (own.sinceMs ?? Infinity) && sinceMs <= machineTimeMs(systemClock);
 }
 
 /** The coarsest mtime resolution of file systems. Two changes within this time may get the same mtime. */

@@ -1,6 +1,7 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import { type ArchiveFiles, openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { ConfigStore } from './config-store.ts';
@@ -10,7 +11,15 @@ import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from '
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import { ImageRecords, idsIn, idsInUse, namedImage, type ImageRecord, type NamedImage } from './image-records.ts';
+import {
+  ImageRecords,
+  idsIn,
+  idsInUse,
+  isOvertaken,
+  namedImage,
+  type ImageRecord,
+  type NamedImage,
+} from './image-records.ts';
 import { makeStoreFolders, requireStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
@@ -175,6 +184,7 @@ export class ImageStore {
     name?: string,
     { fileName, except = [] }: LoadOptions = {},
   ): Promise<StoredImage[]> {
+    const sinceMs = machineTimeMs(systemClock);
     let files: ArchiveFiles | undefined;
     try {
       files = await openArchive(source, join(this.folder, 'incoming'), fileName);
@@ -183,7 +193,7 @@ export class ImageStore {
       const loaded: StoredImage[] = [];
       for (const content of contents) {
         const names = [...new Set([...content.names, ...more])].filter((each) => !except.includes(each));
-        const image = await this.#add({ ...content, names }, { isLoaded: true });
+        const image = await this.#add({ ...content, names }, { isLoaded: true, sinceMs });
         loaded.push({ ...image, names: image.names.filter((each) => names.includes(each)) });
       }
       return loaded;
@@ -206,11 +216,9 @@ export class ImageStore {
       if (loaded !== undefined) return loaded;
     }
     const key = JSON.stringify([nameOf(parsed), auth]);
-    const known = this.#pulls.get(key);
-    if (known !== undefined) return known;
-    const pull = this.#pull(parsed, auth).finally(() => this.#pulls.delete(key));
-    this.#pulls.set(key, pull);
-    return pull;
+    // a tag may have moved since the running pull looked it up, so later callers share the next pull
+    if (parsed.digest === undefined && this.#pulls.has(key)) await this.#pulls.get(key);
+    return this.#pulls.getOrInsertComputed(key, () => this.#pull(parsed, auth).finally(() => this.#pulls.delete(key)));
   }
 
   /** Removes the image with all its names. Its layers stay while other images or containers use them. */
@@ -319,6 +327,7 @@ export class ImageStore {
 
   async #pull(reference: ImageReference, auth: PullAuth | undefined): Promise<StoredImage> {
     if (this.#pullsThrough === undefined) {
+      const sinceMs = machineTimeMs(systemClock);
       return pullImage(reference, auth, {
         folder: this.folder,
         platform: this.#platform,
@@ -329,7 +338,7 @@ export class ImageStore {
           if (image === undefined || (await this.#damageOf(image.id)) !== undefined) return undefined;
           return (await this.#configs.get(image.id))?.bytes;
         },
-        add: (image) => this.#add(image),
+        add: (image) => this.#add(image, { sinceMs }),
       });
     }
     const request = { folder: this.folder, reference: nameOf(reference), ...(auth !== undefined && { auth }) };
@@ -340,7 +349,7 @@ export class ImageStore {
 
   async #add(
     { label, names, config, openLayer }: ImageContent,
-    origin: Pick<ImageRecord, 'isLoaded'> = {},
+    origin: Pick<ImageRecord, 'isLoaded' | 'sinceMs'> = {},
   ): Promise<StoredImage> {
     const description = parseDescription(config);
     requirePlatform(description, this.#platform, label);
@@ -356,8 +365,9 @@ export class ImageStore {
         const before = await this.#names.list();
         await this.#configs.put(id, config);
         if ((await this.#image(id)) === undefined) return [];
+        const free = names.filter((name) => !isOvertaken({ name, image: id, ...origin }, before));
         // an image without a name is recorded under its id, so that it can still be found
-        const wanted = names.length === 0 ? [id] : names;
+        const wanted = free.length === 0 ? [id] : free;
         const isKnown = (record: ImageRecord): boolean => record.image === id && record.isLoaded === origin.isLoaded;
         const known = new Set(before.filter(isKnown).map(({ name }) => name));
         for (const name of wanted) if (!known.has(name)) await this.#names.put({ name, image: id, ...origin });
