@@ -19,6 +19,13 @@ export class Position {
     return rfc3339(this.#lastMs);
   }
 
+  copy(): Position {
+    const copy = new Position();
+    copy.#lastMs = this.#lastMs;
+    copy.#linesAtLastMs = this.#linesAtLastMs;
+    return copy;
+  }
+
   record(lines: readonly LogLine[]): void {
     for (const { atMs } of lines) {
       if (atMs > this.#lastMs) {

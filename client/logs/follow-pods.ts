@@ -44,6 +44,10 @@ class Follower {
   readonly #known = new Map<string, boolean>();
   /** the newest run of each container, by `nameOf`. A reopened log stream always reads the newest run */
   readonly #newest = new Map<string, LogSource>();
+  /** the key of each container's previous run, by `nameOf` */
+  readonly #previous = new Map<string, string>();
+  /** how far reopened streams have read, by `nameOf`. They may have read a run that the pod's status did not show yet */
+  readonly #resumedTo = new Map<string, Position>();
   #open = 0;
   #isFull = false;
 
@@ -75,39 +79,53 @@ class Follower {
 
   look(pod: Pod): void {
     const sources = sourcesOfPod(pod, this.#options.containers);
+    for (const source of sources.previous) this.#previous.set(nameOf(source), keyOf(source));
     for (const { source, previous } of newSources(sources, this.#known)) this.begin(source, previous);
     for (const source of sources.current) this.#known.set(keyOf(source), source.isRunning);
   }
 
   forget({ metadata }: Pod): void {
     for (const key of this.#known.keys()) if (key.startsWith(`${metadata?.uid}/`)) this.#known.delete(key);
-    for (const [name, { podUid }] of this.#newest) if (podUid === metadata?.uid) this.#newest.delete(name);
+    for (const [name, { podUid }] of this.#newest) {
+      if (podUid !== metadata?.uid) continue;
+      for (const map of [this.#newest, this.#previous, this.#resumedTo]) map.delete(name);
+    }
   }
 
   async #read(source: LogSource, previous: boolean, from: Position | undefined): Promise<void> {
     const { client, signal, range = {}, clock } = this.#options;
-    const position = from ?? new Position();
+    const name = nameOf(source);
+    const position = from ?? this.#resumedTo.get(name)?.copy() ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
-    const isReplaced = (): boolean => this.#newest.get(nameOf(source)) !== source;
+    const isReplaced = (): boolean => this.#newest.get(name) !== source;
+    const restOfPrevious = () => containerLog({ ...request, follow: false, previous: true });
+    const passOn = async (log: AsyncIterable<LogLine[]>, isReopened: boolean): Promise<void> => {
+      for await (const lines of log) {
+        // the container has restarted, so the reopened stream may belong to the new run
+        if (isReopened && isReplaced()) return;
+        if (isReopened) this.#resumedTo.set(name, position.copy());
+        await this.order.push(lines);
+      }
+    };
     let isReopened = false;
     // A stream ends when the container exits, but also if the connection breaks or the log file is replaced. The server
     // does not say which happened. So keep reconnecting, and read one last time after the container has exited.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
-        for await (const lines of containerLog({ ...request, onOpen: () => this.#problems.forget(source) })) {
-          // the container has restarted, so the reopened stream may belong to the new run
-          if (isReopened && isReplaced()) return;
-          await this.order.push(lines);
-        }
+        // our run may have become the previous one. The request fails if there is no such run, or its log is gone
+        if (isReopened && !position.isAtStart) await passOn(restOfPrevious(), true).catch(() => {});
+        await passOn(containerLog({ ...request, onOpen: () => this.#problems.forget(source) }), isReopened);
       } catch (error) {
         // a 404 does not prove that the pod is gone: a kubelet that has just started knows no pods yet
         if (!signal.aborted && !isNotFound(error)) this.#problems.report(error, source);
       }
       if (wasRunning) await sleep(retryMs, clock, signal).catch(() => {});
-      if (isReplaced()) return;
+      if (isReplaced()) break;
       isReopened = true;
     }
+    if (previous || signal.aborted || !isReplaced() || this.#previous.get(name) !== keyOf(source)) return;
+    await passOn(restOfPrevious(), false).catch((error: unknown) => this.#problems.report(error, source));
   }
 }
 
