@@ -21,3 +21,14 @@ void t.test('a local load balancer opens the address and ports that its status r
   );
   t.end();
 });
+
+void t.test('internalTrafficPolicy does not apply to a load balancer', (t) => {
+  const ports = [{ port: 80, nodePort: 30_080 }];
+  const service = {
+    metadata: { name: 'web', namespace: 'n' },
+    spec: { type: 'LoadBalancer', clusterIP: '10.96.0.5', internalTrafficPolicy: 'Local', ports },
+    status: { loadBalancer: { ingress: [{ ip: '127.25.43.51' }] } },
+  };
+  t.strictSame(planBalancerPorts([service]).get('n/web at localhost'), [{ port: 80, to: { port: 30_080 } }]);
+  t.end();
+});

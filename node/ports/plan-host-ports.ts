@@ -99,6 +99,11 @@ export const byAge = (a: Service | Pod, b: Service | Pod): number => {
 const hasOnlyV6 = ({ spec }: Service): boolean =>
   spec?.clusterIP?.includes(':') === true && (spec.clusterIPs ?? []).every((ip) => ip.includes(':'));
 
+export const nodePortTarget = (service: Service, port: number): HostPort['to'] => ({
+  port,
+  ...(hasOnlyV6(service) && { family: 'IPv6' }),
+});
+
 const opensNodePorts = ({ spec }: Service): boolean => spec?.type === 'NodePort' || spec?.type === 'LoadBalancer';
 
 /** Returns a warning for `object` if the port cannot be opened. `what` names the port in the message. */
@@ -139,7 +144,7 @@ export function planHostPorts(
     for (const each of service.spec?.ports ?? []) {
       const { nodePort: port, protocol } = each;
       if (!port) continue;
-      const to = { port, ...(hasOnlyV6(service) && { family: 'IPv6' as const }) };
+      const to = nodePortTarget(service, port);
       const wanted: HostPort = { port, ...(protocol === 'UDP' && { protocol: 'UDP' }), to };
       if (protocol !== 'SCTP') listen.push(wanted);
       warnings.push(

@@ -127,6 +127,17 @@ void t.test('the balancer forwards datagrams to a node, and routes each reply to
     ],
     'EADDRINUSE',
   );
+  const other = createSocket('udp4');
+  t.teardown(() => void other.close());
+  other.on('message', (_, from) => other.send('other', from.port, from.address));
+  await once(other.bind(0, '127.0.0.1'), 'listening');
+  for (const [target, answer] of [
+    [service, /^hi from/],
+    [other, /^other$/],
+  ] as const) {
+    t.strictSame(await asker.ask([{ port, protocol: 'UDP', to: { port: target.address().port } }]), {});
+    t.match(await echoed(clients[0], port, 'hi'), answer, 'a flow follows the target');
+  }
 });
 
 void t.test('listenUdp closes its socket if the port is in use', async (t) => {

@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
@@ -66,9 +67,12 @@ class OpenPorts {
    * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
-    const kept = new Set(wanted.map(portKeyOf));
+    const kept = new Map(wanted.map((port) => [portKeyOf(port), port]));
     for (const [key, open] of this.#ports) {
-      if (open.owner !== owner || kept.has(key)) continue;
+      // a UDP client never reconnects, so end the flows to a former target
+      const isKept =
+        open.wanted.protocol === 'UDP' ? isDeepStrictEqual(kept.get(key)?.to, open.wanted.to) : kept.has(key);
+      if (open.owner !== owner || isKept) continue;
       close(open);
       this.#ports.delete(key);
     }

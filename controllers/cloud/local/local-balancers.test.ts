@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { seededRandom } from '../../../base/random.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { portId, type HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { providerChecks } from '../provider-conformance.ts';
@@ -180,3 +181,32 @@ void t.test(
     t.strictSame([balancer.listening(), timers.size], [[], 0]);
   },
 );
+
+void t.test('the oldest Service has a port on localhost, in whatever order Services come and go', async (t) => {
+  for (let seed = 1; seed <= 50; seed++) {
+    const random = seededRandom(seed);
+    let holder: string | undefined;
+    const ask = async (ports: readonly HostPort[], owner: string) => {
+      if (!owner.endsWith('localhost')) return {};
+      if (holder !== undefined && holder !== owner) return ports.length > 0 ? { 5432: 'EADDRINUSE' } : {};
+      holder = ports.length > 0 ? owner : undefined;
+      return {};
+    };
+    const { balancers } = start({ openPorts: () => ({ ask, close: () => {} }) } as never);
+    const existing = new Set<string>();
+    for (let step = 0; step < 10; step++) {
+      const changes = ['a', 'b', 'c', 'd']
+        .filter(() => random.below(3) === 0)
+        .map((name) => {
+          const db = service(name, [{ port: 5432 }]);
+          db.metadata!.creationTimestamp = `2026-01-0${'dcba'.indexOf(name) + 1}T00:00:00Z`;
+          if (existing.delete(name)) return balancers.delete(db);
+          existing.add(name);
+          return balancers.ensure(db, []);
+        });
+      await Promise.all(changes);
+      const oldest = [...existing].sort().at(-1);
+      t.equal(holder, oldest && `shop/${oldest} at localhost`, `seed ${seed}, step ${step}`);
+    }
+  }
+});

@@ -1,9 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
-import { isNodePort, ownerAtLocalhost } from '../../../node/ports/plan-balancer-ports.ts';
+import { ownerAtLocalhost, planBalancerPorts } from '../../../node/ports/plan-balancer-ports.ts';
 import { portId, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { LoadBalancers, ProviderContext } from '../provider.ts';
 import { balancerAddress, isForeign } from './addresses.ts';
@@ -42,9 +43,11 @@ export class LocalBalancers implements LoadBalancers {
   readonly #log: Log;
   readonly #opener: PortOpener | undefined;
   readonly #addresses = new Map<string, string>();
-  readonly #open = new Map<string, readonly OpenPort[]>();
-  /** cancels the next try to open a Service's ports on localhost, by the Service's key */
-  readonly #retries = new Map<string, () => void>();
+  /** the Services whose ports are open, each with the status that says where */
+  readonly #open = new Map<string, Service>();
+  /** the ports that each Service has on localhost; undefined if they must be requested */
+  readonly #atLocalhost = new Map<string, readonly HostPort[] | undefined>();
+  #cancelRetry: (() => void) | undefined;
   readonly #abort = new AbortController();
   #reopening: Promise<void> | undefined;
 
@@ -57,9 +60,7 @@ export class LocalBalancers implements LoadBalancers {
   }
 
   get(service: Service): Promise<LoadBalancerStatus | undefined> {
-    const key = keyOf(service);
-    const open = this.#open.get(keyOf(service));
-    return Promise.resolve(open && balancerStatus(service, this.#addresses.get(key) ?? '', open));
+    return Promise.resolve(this.#open.get(keyOf(service))?.status?.loadBalancer);
   }
 
   async ensure(service: Service): Promise<LoadBalancerStatus> {
@@ -70,9 +71,11 @@ export class LocalBalancers implements LoadBalancers {
     }
     const address = balancerAddress(service, this.#options.services(), this.#addresses, this.#options.apiPort);
     this.#addresses.set(key, address);
-    const open = await this.#openPorts(service, address);
-    this.#open.set(key, open);
-    return balancerStatus(service, address, open);
+    const loadBalancer = balancerStatus(service, address, await this.#openPorts(service, address));
+    this.#open.set(key, { ...service, status: { loadBalancer } });
+    this.#atLocalhost.set(key, undefined);
+    await this.#syncLocalhost();
+    return loadBalancer;
   }
 
   /** Does nothing when nodes come or go, because each node routes to all pods. */
@@ -82,14 +85,16 @@ export class LocalBalancers implements LoadBalancers {
 
   async delete(service: Service): Promise<void> {
     const key = keyOf(service);
-    await this.#listen(key, []);
+    await this.#opener?.ask([], key);
     this.#open.delete(key);
     this.#addresses.delete(key);
+    this.#atLocalhost.set(key, undefined);
+    await this.#syncLocalhost();
   }
 
   async stop(): Promise<void> {
     this.#abort.abort(new Error('stopped'));
-    for (const cancel of this.#retries.values()) cancel();
+    this.#cancelRetry?.();
     this.#opener?.close();
     await this.#reopening;
   }
@@ -111,9 +116,6 @@ export class LocalBalancers implements LoadBalancers {
         if (code !== undefined) codes[of.port] ??= code;
       }
     } while (Object.keys(refused).length > 0);
-    // change the ports on localhost only now, because another Service could take one that an attempt above gave up
-    const settled = open.map(({ listen }) => listen);
-    await this.#listenAtLocalhost(keyOf(service), settled);
     for (const { of, listen } of open) {
       if (of.port === listen.port) continue;
       const why = whyText(codes[of.port]);
@@ -123,28 +125,36 @@ export class LocalBalancers implements LoadBalancers {
     return open;
   }
 
-  /** Opens the ports at the Service's address, and on localhost. */
-  async #listen(key: string, open: readonly OpenPort[]): Promise<void> {
-    const ports = open.map(({ listen }) => listen);
-    const refused = (await this.#opener?.ask(ports, key)) ?? {};
-    const opened = ports.filter((port) => refused[portId(port)] === undefined);
-    await this.#listenAtLocalhost(key, opened);
+  /**
+   * Opens each port on localhost too, for programs that expect a Service there. A port may pass from one Service to
+   * another, so ports that are in use get a second try at once, and further ones later.
+   */
+  async #syncLocalhost(): Promise<void> {
+    const isTaken = (await this.#askAtLocalhost()) && (await this.#askAtLocalhost());
+    this.#cancelRetry?.();
+    this.#cancelRetry = undefined;
+    if (isTaken && !this.#abort.signal.aborted)
+      this.#cancelRetry = systemClock.every(localhostRetryMs, () => void this.#syncLocalhost().catch(() => {}));
   }
 
-  /** Opens each port on localhost if it is free, for programs that expect the Service on localhost. */
-  async #listenAtLocalhost(key: string, ports: readonly HostPort[]): Promise<void> {
-    const opener = this.#opener;
-    if (opener === undefined) return;
-    const more = ports.filter(({ port }) => !isNodePort(port)).map(({ address: _address, ...port }) => port);
-    const askAtLocalhost = (): Promise<RefusedPorts> => opener.ask(more, ownerAtLocalhost(key));
-    this.#retries.get(key)?.();
-    this.#retries.delete(key);
-    const isTaken = Object.values(await askAtLocalhost()).includes('EADDRINUSE');
-    if (isTaken && !this.#abort.signal.aborted && !this.#retries.has(key))
-      this.#retries.set(
-        key,
-        systemClock.every(localhostRetryMs, () => void askAtLocalhost().catch(() => {})),
+  /** Requests the ports that differ from those open on localhost. Resolves with true if one is in use. */
+  async #askAtLocalhost(): Promise<boolean> {
+    const others = this.#options
+      .services()
+      .filter((each) => !each.metadata?.deletionTimestamp && !this.#open.has(keyOf(each)));
+    const plan = planBalancerPorts([...others, ...this.#open.values()]);
+    const answers = [...this.#atLocalhost].map(async ([key, known]) => {
+      const ports = this.#open.has(key) ? (plan.get(ownerAtLocalhost(key)) ?? []) : [];
+      if (isDeepStrictEqual(ports, known)) return false;
+      this.#atLocalhost.set(key, undefined);
+      const isTaken = Object.values((await this.#opener?.ask(ports, ownerAtLocalhost(key))) ?? {}).includes(
+        'EADDRINUSE',
       );
+      if (ports.length === 0 && !this.#open.has(key)) this.#atLocalhost.delete(key);
+      else this.#atLocalhost.set(key, isTaken ? undefined : ports);
+      return isTaken;
+    });
+    return (await Promise.all(answers)).includes(true);
   }
 
   /** Requests all ports again after the balancer has restarted, because a new balancer has no open ports. */
@@ -153,7 +163,11 @@ export class LocalBalancers implements LoadBalancers {
     while (!signal.aborted) {
       await sleep(retryMs, undefined, signal).catch(() => {});
       try {
-        for (const [key, open] of this.#open) await this.#listen(key, open);
+        for (const [key, service] of this.#open) {
+          await this.#opener?.ask(planBalancerPorts([service]).get(key) ?? [], key);
+          this.#atLocalhost.set(key, undefined);
+        }
+        await this.#syncLocalhost();
         return;
       } catch (error) {
         this.#log.debug({ error: messageOf(error) }, 'cannot open the ports of load balancers yet');

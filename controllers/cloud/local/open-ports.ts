@@ -1,5 +1,6 @@
 import type { LoadBalancerStatus, PortStatus, Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { movedPortOf, movedPortReason } from '../../../api/extensions/moved-port.ts';
+import { balancerTarget } from '../../../node/ports/plan-balancer-ports.ts';
 import { portId, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 
 /** A port of a LoadBalancer Service, and the host port on which the balancer listens for it. */
@@ -16,12 +17,12 @@ const highPorts = (port: number): number[] => [8000, 9000, 10_000, 20_000].map((
  * opened. Each refused port is replaced by a higher one; returns undefined if no higher one is left to try.
  */
 export function nextPorts(
-  { spec }: Service,
+  service: Service,
   address: string,
   refused: RefusedPorts = {},
   before: readonly OpenPort[] = [],
 ): OpenPort[] | undefined {
-  const ports = (spec?.ports ?? []).filter(({ protocol }) => protocol !== 'SCTP');
+  const ports = (service.spec?.ports ?? []).filter(({ protocol }) => protocol !== 'SCTP');
   const taken = new Set([...ports.map(({ port }) => port), ...before.map(({ listen }) => listen.port)]);
   const next = ports.map((of): OpenPort | undefined => {
     const last = before.find((open) => open.of.port === of.port && open.of.protocol === of.protocol);
@@ -32,7 +33,7 @@ export function nextPorts(
         : highPorts(of.port).find((high) => high > last.listen.port && high < 65_536 && !taken.has(high));
     if (port === undefined) return undefined;
     const listen = { port, address, ...(of.protocol === 'UDP' && { protocol: 'UDP' as const }) };
-    return { of, listen: { ...listen, to: { host: spec?.clusterIP ?? '', port: of.port } } };
+    return { of, listen: { ...listen, to: balancerTarget(service, of) } };
   });
   return next.every((open) => open !== undefined) ? next : undefined;
 }
