@@ -30,7 +30,7 @@ export function registerImageCommands(program: Command): void {
   const remove = image
     .command('remove <name...>')
     .alias('rm')
-    .description('remove images by name or id; running containers are not affected')
+    .description('remove images with all their names; containers keep running, but need them to restart')
     .action(async (names: string[]) => (await actions()).remove(names));
   examples(remove, 'kuorum image remove app:dev');
   image

@@ -53,8 +53,10 @@ export async function copyRestoredVolumes(
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
     if (basename(from) !== name || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
     const to = join(layout.volumesDir, name);
+    if (!existsSync(from)) continue;
+    if (existsSync(to)) say(`Volume ${name} keeps its files in this cluster. Those in ${from} are not copied`);
     // if this cluster had the volume and deleted it, the other cluster's files are not the volume's latest data
-    if (existsSync(to) || existsSync(madeFileOf(layout.volumesDir, name)) || !existsSync(from)) continue;
+    if (existsSync(to) || existsSync(madeFileOf(layout.volumesDir, name))) continue;
     const began = systemClock.monotonicMs();
     makeFolderSync(layout.volumesDir, 0o755);
     await copyAsRoot(from, ['.'], to);
