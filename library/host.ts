@@ -59,7 +59,7 @@ const warn = (warning: string): void => void (process.connected && process.send?
 
 const alreadyRunningText = (dataDir: string): string =>
   `the cluster in ${dataDir} is already running. The options flags and controllers do not apply to it, ` +
-  'partition() does not affect it, and stop() stops it even if other programs use it';
+  'partition() does not affect it, and it stops with stop() or with this program, even if other programs use it';
 
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
   const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;

@@ -47,6 +47,21 @@ void t.test('planRestore writes only differences', (t) => {
       { 'secrets/x': a },
       ['-secrets/x', '+secrets/x {"metadata":{"uid":"a"}}'],
     ],
+    'an unchanged autoscaler': [
+      { 'horizontalpodautoscalers/x': a },
+      { 'horizontalpodautoscalers/x': a },
+      ['-horizontalpodautoscalers/x', '+horizontalpodautoscalers/x {"metadata":{"uid":"a"}}'],
+    ],
+    'a Job that has failed since': [
+      { 'jobs/x': object('a', { status: { failed: 1 } }) },
+      { 'jobs/x': a },
+      ['-jobs/x', '+jobs/x {"metadata":{"uid":"a"}}'],
+    ],
+    'a Job that has started since': [
+      { 'jobs/x': object('a', { status: { active: 1 } }) },
+      { 'jobs/x': a },
+      ['+jobs/x {"metadata":{"uid":"a"}}'],
+    ],
     'encrypted values': [{ 'secrets/x': 'k8s:enc:1' }, { 'secrets/x': 'k8s:enc:2' }, ['+secrets/x k8s:enc:2']],
     'a pod with a new label': [
       { 'pods/d/x': pod('1', { labels: { a: 'b' } }) },

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
+import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import type { StoredState, StoredValue } from './stored-state.ts';
 
@@ -9,11 +10,13 @@ export interface RestorePlan {
   readonly written: readonly { readonly key: string; readonly value: Uint8Array; readonly expires: boolean }[];
 }
 
-/** An object of any kind. It is typed as `Pod`, because the plan looks into spec and status only for pods. */
+/** An object of any kind. It is typed as `Pod`, because the plan mostly looks into pods. */
 type StoredObject = Pod;
 
 const nodesPrefix = '/registry/minions/';
 const podsPrefix = '/registry/pods/';
+const jobsPrefix = '/registry/jobs/';
+const autoscalersPrefix = '/registry/horizontalpodautoscalers/';
 export const leasesPrefix = '/registry/leases/';
 
 /** A restore leaves these keys alone, because they record which parts of the cluster are running now. */
@@ -55,9 +58,12 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
   );
 }
 
+const failuresOf = ({ status }: Job): unknown => [status?.failed, status?.uncountedTerminatedPods?.failed];
+
 /**
- * True if the object must be deleted and created again: its uid differs, it is being deleted, or it is a pod whose
- * containers differ. A plain update would not make controllers and kubelets clean up after the current object.
+ * True if the object must be deleted and created again: its uid differs, it is being deleted, it is a pod whose
+ * containers differ, or a Job whose failures differ. A plain update would not make controllers and kubelets clean up
+ * after the current object, or forget its backoff.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);
@@ -66,7 +72,8 @@ function mustRecreate(key: string, now: StoredValue, before: StoredValue): boole
   return (
     current.metadata?.uid !== wanted.metadata?.uid ||
     (current.metadata?.deletionTimestamp !== undefined && wanted.metadata?.deletionTimestamp === undefined) ||
-    (key.startsWith(podsPrefix) && hasOtherContainers(current, wanted))
+    (key.startsWith(podsPrefix) && hasOtherContainers(current, wanted)) ||
+    (key.startsWith(jobsPrefix) && !isDeepStrictEqual(failuresOf(current as Job), failuresOf(wanted as Job)))
   );
 }
 
@@ -99,6 +106,7 @@ const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.va
  *     changed                                     written
  *     created again, being deleted, or a pod      removed, then written
  *     whose containers have changed
+ *     an autoscaler                               the same, as its controller remembers recommendations in memory
  *
  * Heartbeats (Leases and node status) are not rolled back.
  */
@@ -108,10 +116,11 @@ export function planRestore(now: StoredState, snapshot: StoredState): RestorePla
   for (const [key, before] of snapshot) {
     if (isHeartbeatKey(key)) continue;
     const current = now.get(key);
-    if (current !== undefined && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
+    const isAutoscaler = key.startsWith(autoscalersPrefix);
+    if (current !== undefined && !isAutoscaler && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
     const wanted = current && key.startsWith(nodesPrefix) ? nodeWithStatus(current, before) : before;
     if (wanted === undefined) continue;
-    if (current !== undefined && mustRecreate(key, current, before)) removed.push(key);
+    if (current !== undefined && (isAutoscaler || mustRecreate(key, current, before))) removed.push(key);
     written.push({ key, value: wanted.value, expires: before.lease !== '0' });
   }
   return { removed, written };
