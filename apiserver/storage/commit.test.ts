@@ -86,7 +86,7 @@ void t.test('an update whose response is lost happens once, whatever other clien
       for (let i = 0; i < times; i++, othersCount++) await other.update(key, increment);
     };
     const store = await storeLosing(t, etcd, async (write) => {
-      // our write may arrive before the other client's changes. Unless the object is deleted, it also arrives after them
+      // our write may arrive before the other client's changes. Without a deletion, it also arrives after them
       if (isDeleted || random.below(2) === 0) await write();
       await interfere(random.below(2) === 0 ? 1 : random.below(40));
       if (isDeleted) last = (await other.update(key, () => ({ object: 'delete' }))).object;

@@ -46,7 +46,7 @@ class Follower {
   readonly #newest = new Map<string, LogSource>();
   /** the key of each container's previous run, by `nameOf` */
   readonly #previous = new Map<string, string>();
-  /** how far reopened streams have read, by `nameOf`. They may have read a run that the pod's status did not show yet */
+  /** how far reopened streams have read, by `nameOf`. They may have read a run before the status showed it */
   readonly #resumedTo = new Map<string, Position>();
   #open = 0;
   #isFull = false;

@@ -44,6 +44,9 @@ export function idsInUse(uses: readonly ImageRecord[], names: readonly ImageReco
   return idsIn([...uses, ...names.filter(({ name }) => used.has(name))]);
 }
 
+/** Stamps a load or pull that begins now. Other processes compare the stamp with theirs, so it uses the wall clock. */
+export const stampNow = (): Pick<ImageRecord, 'sinceMs'> => ({ sinceMs: machineTimeMs(systemClock) });
+
 /**
  * True if a pull must not write `own`, because a load or pull that began later has given the name to another image.
  * A time in the future does not count: the clock was set back.

@@ -1,7 +1,6 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import { type ArchiveFiles, openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { ConfigStore } from './config-store.ts';
@@ -17,6 +16,7 @@ import {
   idsInUse,
   isOvertaken,
   namedImage,
+  stampNow,
   type ImageRecord,
   type NamedImage,
 } from './image-records.ts';
@@ -184,7 +184,7 @@ export class ImageStore {
     name?: string,
     { fileName, except = [] }: LoadOptions = {},
   ): Promise<StoredImage[]> {
-    const sinceMs = machineTimeMs(systemClock);
+    const stamp = stampNow();
     let files: ArchiveFiles | undefined;
     try {
       files = await openArchive(source, join(this.folder, 'incoming'), fileName);
@@ -193,7 +193,7 @@ export class ImageStore {
       const loaded: StoredImage[] = [];
       for (const content of contents) {
         const names = [...new Set([...content.names, ...more])].filter((each) => !except.includes(each));
-        const image = await this.#add({ ...content, names }, { isLoaded: true, sinceMs });
+        const image = await this.#add({ ...content, names }, { isLoaded: true, ...stamp });
         loaded.push({ ...image, names: image.names.filter((each) => names.includes(each)) });
       }
       return loaded;
@@ -327,7 +327,7 @@ export class ImageStore {
 
   async #pull(reference: ImageReference, auth: PullAuth | undefined): Promise<StoredImage> {
     if (this.#pullsThrough === undefined) {
-      const sinceMs = machineTimeMs(systemClock);
+      const stamp = stampNow();
       return pullImage(reference, auth, {
         folder: this.folder,
         platform: this.#platform,
@@ -338,7 +338,7 @@ export class ImageStore {
           if (image === undefined || (await this.#damageOf(image.id)) !== undefined) return undefined;
           return (await this.#configs.get(image.id))?.bytes;
         },
-        add: (image) => this.#add(image, { sinceMs }),
+        add: (image) => this.#add(image, stamp),
       });
     }
     const request = { folder: this.folder, reference: nameOf(reference), ...(auth !== undefined && { auth }) };

@@ -27,7 +27,7 @@ export const removeAsRoot = (paths: readonly string[]): Promise<void> =>
 
 /**
  * Creates the folder `to` with a copy of `paths`, which are relative to `from`. The files keep their owners and modes.
- * `to` appears only when the whole copy is on the disk. A failed copy leaves nothing, because it may have filled the disk.
+ * `to` appears only when the whole copy is on the disk. A failed copy is deleted, as it may have filled the disk.
  */
 export async function copyAsRoot(from: string, paths: readonly string[], to: string): Promise<void> {
   const partial = `${to}.partial`;

@@ -163,7 +163,7 @@ export const storeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'store/etcd/services/election-service.ts',
-        find: '    await waitForTurn({ calls, hub: context.hub }, place, expired, call);\n',
+        find: '  await waitForTurn(context, calls, place, expired, call);\n',
         replace: '',
       },
     ],

@@ -29,6 +29,7 @@ import { Membership } from '../driver/membership.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import { metricsOf } from '../client-port/metrics.ts';
 import type { MemberPlatform } from './member-platform.ts';
+import { raftSettingsOf } from './raft-settings.ts';
 import { PeerAddresses } from '../peers/peer-addresses.ts';
 import { peerLinkTo, type PeerLink } from '../peers/peer-link.ts';
 import { askPeerThrough, peerMethods } from '../peers/peer-service.ts';
@@ -286,27 +287,13 @@ class Member implements EtcdMember {
   }
 
   #raftOptions(bootstrap: MemberIdentity): RaftNodeOptions {
-    const options = this.#options;
     return {
-      id: this.id,
-      clusterId: this.clusterId,
-      dataDir: join(options.dataDir, 'raft'),
-      listenPeerUrls: options.listenPeerUrls,
-      advertisePeerUrls: options.initialAdvertisePeerUrls,
-      initialMembers: [...bootstrap.members].map(([id, { peerUrls }]) => ({ id, urls: peerUrls })),
-      initialState: bootstrap.initialState,
+      ...raftSettingsOf(this.#options, bootstrap),
       peers: this.#membership.peers,
       isRemoved: (id) => this.#membership.isRemoved(id),
       onRemoved: () => this.#membership.toldRemoved(),
       peerMethods: peerMethods(() => this.#context),
       stateMachine: this.#stateMachine,
-      ...(options.peerTls && { tls: options.peerTls }),
-      heartbeatMs: options.heartbeatMs ?? memberDefaults.heartbeatMs,
-      electionMs: options.electionMs ?? memberDefaults.electionMs,
-      snapshotCount: options.snapshotCount ?? memberDefaults.snapshotCount,
-      catchUpEntries: options.catchUpEntries ?? memberDefaults.catchUpEntries,
-      ...(options.unsafeNoFsync && { unsafeNoFsync: true }),
-      log: options.log.child({ part: 'raft' }),
     };
   }
 
