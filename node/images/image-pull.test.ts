@@ -11,7 +11,7 @@ import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
 import { thisPlatform } from './manifest.ts';
 import { lastAnswerMs } from './registry/last-answer.ts';
-import { indexOf, makeImage, pointerTo } from './testing/images.ts';
+import { indexOf, makeImage, named, pointerTo, writeLayout } from './testing/images.ts';
 import { pullsUnderWay } from './pull-progress.ts';
 import { hostsFor } from './registry/hosts-file.ts';
 import { endpointsOf } from './registry/settings.ts';
@@ -138,10 +138,22 @@ void t.test('a pull that joins a slow one gets what the tag names by then', asyn
   const old = await slowPull(registry, store, 'old');
   const image = makeImage([['new']]);
   registry.putImage('dev', image);
-  const pulls = [1, 2, 3].map(() => store.pull(`${registry.host}/app:dev`, undefined, { isForced: true }));
+  const pulls = [1, 2, 3].map(() => store.pull(`${registry.host}/app:dev`));
   await old.finish();
   for (const { id } of await Promise.all(pulls)) t.equal(id, digestOf(image.config));
   t.equal(registry.requests.filter((line) => line === 'GET /v2/app/manifests/dev').length, 2);
+});
+
+void t.test('neither a slow pull nor one that waits for it replaces an image that is loaded meanwhile', async (t) => {
+  const { registry, store, root } = await setup(t);
+  const name = `${registry.host}/app:dev`;
+  const old = await slowPull(registry, store, 'old');
+  const waiting = store.pull(name);
+  const image = makeImage([['loaded']]);
+  await writeLayout(join(root, 'layout'), [pointerTo(image, named(name))], [image]);
+  const [loaded] = await store.load(join(root, 'layout'));
+  await Promise.all([old.finish(), waiting]);
+  t.equal((await store.resolve(name))?.id, loaded!.id);
 });
 
 void t.test('a pull holds no lease when it ends, so its process may exit', async (t) => {

@@ -31,6 +31,7 @@ import { nameOf, parseReference, type ImageReference } from './reference.ts';
 import { hostsFolders } from './registry/hosts-file.ts';
 import { pullThrough } from './registry/pull-through.ts';
 import type { PullAuth } from './registry/settings.ts';
+import { SharedPulls } from './shared-pulls.ts';
 import { findRights, type UnpackRights } from './unpack-rights.ts';
 
 export interface StoredImage extends NamedImage {
@@ -102,7 +103,7 @@ export class ImageStore {
   readonly #holder: string | undefined;
   readonly #nodeName: string | undefined;
   readonly #pullsThrough: string | undefined;
-  readonly #pulls = new Map<string, Promise<StoredImage>>();
+  readonly #pulls = new SharedPulls<StoredImage>();
   /** False if the user has no ids in /etc/subuid. In that case, containers see all image files as owned by root. */
   readonly keepsOwnership: boolean;
 
@@ -211,14 +212,10 @@ export class ImageStore {
   async pull(reference: string, auth?: PullAuth, { isForced = false }: PullOptions = {}): Promise<StoredImage> {
     const parsed = parseReference(reference);
     if (parsed.registry === builtInRegistry) return this.#add(helloImage(parsed));
-    if (!isForced && (await this.#names.get(nameOf(parsed)))?.isLoaded === true) {
-      const loaded = await this.resolve(reference);
-      if (loaded !== undefined) return loaded;
-    }
-    const key = JSON.stringify([nameOf(parsed), auth]);
-    // a tag may have moved since the running pull looked it up, so later callers share the next pull
-    if (parsed.digest === undefined && this.#pulls.has(key)) await this.#pulls.get(key);
-    return this.#pulls.getOrInsertComputed(key, () => this.#pull(parsed, auth).finally(() => this.#pulls.delete(key)));
+    const loaded = async (): Promise<StoredImage | undefined> =>
+      !isForced && (await this.#names.get(nameOf(parsed)))?.isLoaded ? this.resolve(reference) : undefined;
+    const pull = async (): Promise<StoredImage> => (await loaded()) ?? this.#pull(parsed, auth);
+    return (await loaded()) ?? this.#pulls.run(JSON.stringify([nameOf(parsed), auth, isForced]), pull);
   }
 
   /** Removes the image with all its names. Its layers stay while other images or containers use them. */
