@@ -130,7 +130,7 @@ async function untilOldest(
     maxCreateRevision: revision - 1,
   };
   for (;;) {
-    signal.throwIfAborted();
+    call.signal.throwIfAborted(); // `signal` only ends a wait, so that a holder keeps its key when the member stops
     const { header, responses } = await calls.txn(
       { success: [{ requestRange: older }, { requestRange: { key, keysOnly: true } }] },
       call,
