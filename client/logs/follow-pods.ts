@@ -99,10 +99,10 @@ class Follower {
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
     const isReplaced = (): boolean => this.#newest.get(name) !== source;
     const restOfPrevious = () => containerLog({ ...request, follow: false, previous: true });
-    const passOn = async (log: AsyncIterable<LogLine[]>, isReopened: boolean): Promise<void> => {
+    const passOn = async (log: AsyncIterable<LogLine[]>, isReopened: boolean, isOver = isReplaced): Promise<void> => {
       for await (const lines of log) {
         // the container has restarted, so the reopened stream may belong to the new run
-        if (isReopened && isReplaced()) return;
+        if (isReopened && isOver()) return;
         if (isReopened) this.#resumedTo.set(name, position.copy());
         await this.order.push(lines);
       }
@@ -114,7 +114,7 @@ class Follower {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
         // our run may have become the previous one. The request fails if there is no such run, or its log is gone
-        if (isReopened && !position.isAtStart) await passOn(restOfPrevious(), true).catch(() => {});
+        if (isReopened && !position.isAtStart) await passOn(restOfPrevious(), true, () => false).catch(() => {});
         await passOn(containerLog({ ...request, onOpen: () => this.#problems.forget(source) }), isReopened);
       } catch (error) {
         // a 404 does not prove that the pod is gone: a kubelet that has just started knows no pods yet

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import t, { type Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { sleep } from '../../base/clock.ts';
 import { createKubeClient } from '../kube-client.ts';
 import { pods } from '../resources.ts';
 import { FakeApiServer } from '../testing/fake-api-server.ts';
@@ -155,6 +156,7 @@ for (const staleRequests of [0, 1, 2]) {
       const stream = async (path: string) => {
         // the first two requests read the history and follow the old run
         if (++requests === 2 + staleRequests) server.store.patch(pods, 'default', 'a', restarted, '');
+        if (requests > 2) await sleep(100); // the status arrives first
         if (path.includes('previous=true')) return Readable.from([Buffer.from(logs.old)]);
         return Readable.from([Buffer.from(requests <= 2 ? line(1, 'old') : logs.new)]);
       };
