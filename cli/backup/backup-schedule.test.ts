@@ -67,21 +67,21 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('the last backup of each earlier cluster stays', async (t) => {
+void t.test('the last backup of each of three earlier clusters stays', async (t) => {
   const url = (await oneMember(t)).clientUrl(0);
   const client = new TestClient(url);
   t.teardown(() => client.close());
   const options = { address: addressOf(url), directory: join(directory, 'reset'), keep: 2, signal: never };
   const lasts: string[] = [];
   const files: string[] = [];
-  for (const backups of [3, 1, 4]) {
+  for (const backups of [2, 3, 1, 1, 4]) {
     await client.call('KV/Put', { key: firstKey, value: bytes(`{"metadata":{"uid":"${crypto.randomUUID()}"}}`) });
     const { header } = await client.call<{ header: { revision: number } }>('KV/Range', { key: firstKey });
     await client.call('KV/Compact', { revision: header.revision, physical: true });
     for (let i = 0; i < backups; i++) files.push((await backUp(options)).file);
     lasts.push(files.at(-1)!);
   }
-  t.strictSame(files.filter(existsSync), [...lasts.slice(0, -1), ...files.slice(-2)]);
+  t.strictSame(files.filter(existsSync), [...lasts.slice(1, -1), ...files.slice(-2)]);
 });
 
 void t.test('without --keep, each run deletes at most one old backup', async (t) => {

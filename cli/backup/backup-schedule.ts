@@ -17,6 +17,7 @@ import type { StoreAddress } from './store-connection.ts';
 import { withBackup } from './with-backup.ts';
 
 const defaultKeep = 24;
+const earlierClustersMax = 3;
 
 export interface BackupOptions {
   readonly address: StoreAddress;
@@ -72,7 +73,7 @@ function clusterUidOf(backup: BackupFile): string | undefined {
 
 /**
  * Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. The last
- * backup of another cluster stays too, because a schedule outlives `kuorum reset`.
+ * backups of a few other clusters stay too, because a schedule outlives `kuorum reset`.
  */
 async function prune(
   { directory, keep }: Pick<BackupOptions, 'directory' | 'keep'>,
@@ -84,16 +85,22 @@ async function prune(
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
   const surplus = names.slice(0, behind).slice(0, -(keep ?? defaultKeep));
-  const uidAt = (i: number) => withBackup(join(directory, names[i]!), clusterUidOf).catch(() => undefined);
+  const uids = new Map<number, Promise<string | undefined>>();
+  // a damaged file counts as our own. One that we may not read could be any cluster's
+  const unreadable = (error: unknown) => ('syscall' in Object(error) ? 'unknown' : undefined);
+  const uidAt = (i: number) =>
+    uids.getOrInsertComputed(i, () => withBackup(join(directory, names[i]!), clusterUidOf).catch(unreadable));
+  const spared: string[] = [];
   const removed: string[] = [];
   for (const [i, name] of surplus.entries()) {
     const uid = await uidAt(i);
-    if (uid !== undefined && uid !== ownUid && uid !== (await uidAt(i + 1))) continue;
-    rmSync(join(directory, name), { force: true });
-    removed.push(name);
+    const isLastOfOther = uid !== undefined && uid !== ownUid && uid !== (await uidAt(i + 1));
+    (isLastOfOther ? spared : removed).push(name);
     // without --keep, remove at most one file, because another schedule may keep a longer history in this folder
-    if (keep === undefined) break;
+    if (keep === undefined && removed.length > 0) break;
   }
+  removed.push(...spared.slice(0, -earlierClustersMax));
+  for (const name of removed) rmSync(join(directory, name), { force: true });
   const now = currentStamp();
   return { removed, ahead: names.filter((name) => stampOf(name) > now) };
 }
