@@ -55,6 +55,6 @@ void t.test('a cluster moves only to an etcd that has its own data, from after i
   await t.rejects(move(), /has the data of another cluster/);
   await put(etcdClient, uid);
   await t.resolves(move(), 'the snapshot may lack the last writes');
-  updateState(dataDir, { restoredRevision: 8 });
+  updateState(dataDir, { restored: true, started: [], restoredRevision: 8 });
   await t.rejects(move(), /from before this cluster's last restore/);
 });

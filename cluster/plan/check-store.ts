@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { clusterUidIn, firstKey } from '../state/layout/cluster-uid.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { restoredRevisionOf } from '../state/layout/state.ts';
+import { isRestored, restoredRevisionOf } from '../state/layout/state.ts';
 import { everStarted } from '../members/lost-replicas.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
 import { askEtcd, authRefusal, readFirstKey } from '../members/status/ask-etcd.ts';
@@ -95,7 +95,10 @@ export async function checkStore(
   const unused = changedKeys(defaults, valuesOf(config, keysOfOwnStore));
   if (unused.length > 0) say(`These keys have no effect with store.endpoints: ${unused.join(', ')}`);
   const found = await firstKeyIn(config);
-  const misfit = wasOwn && everStarted(existing).length > 0 ? await misfitOf(existing, found) : undefined;
+  const misfit =
+    wasOwn && (everStarted(existing).length > 0 || isRestored(existing.dataDir))
+      ? await misfitOf(existing, found)
+      : undefined;
   if (misfit !== undefined)
     throw new UserError(`the etcd of store.endpoints ${misfit}. Move this cluster's data there first, as in ${guide}`);
   if (existing === undefined && found.kvs.length > 0)

@@ -51,17 +51,18 @@ export async function copyRestoredVolumes(
     const name = keyOf(volume);
     const from = lastPathOf(volume);
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
-    if (basename(from) !== name || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
+    const [, source] = /^(.*)\/(?:node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.exec(from) ?? [];
+    if (source === undefined || basename(from) !== name) continue;
     const to = join(layout.volumesDir, name);
     if (!existsSync(from)) continue;
-    if (existsSync(to)) say(`Volume ${name} keeps its files in this cluster. Those in ${from} are not copied`);
+    if (existsSync(to)) say(`Volume ${name} uses its files in this cluster, not those in ${from}`);
     // if this cluster had the volume and deleted it, the other cluster's files are not the volume's latest data
     if (existsSync(to) || existsSync(madeFileOf(layout.volumesDir, name))) continue;
     const began = systemClock.monotonicMs();
     makeFolderSync(layout.volumesDir, 0o755);
     await copyAsRoot(from, ['.'], to);
     copied(from, systemClock.monotonicMs() - began);
-    if (isRunning(dirname(dirname(from))))
+    if (isRunning(source))
       say(`Warning: the cluster of ${from} is running. If a pod wrote to that volume, the copy may be inconsistent`);
   }
 }

@@ -105,7 +105,7 @@ const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.va
  *     only in the current state                   removed
  *     changed                                     written
  *     created again, being deleted, or a pod      removed, then written
- *     whose containers have changed
+ *     or Job that has run differently
  *     an autoscaler                               the same, as its controller remembers recommendations in memory
  *
  * Heartbeats (Leases and node status) are not rolled back.
