@@ -8,7 +8,8 @@ export class Position {
   /** when the log was first opened, by the monotonic clock */
   openedAtMs: number | undefined;
   #lastMs = -Infinity;
-  #linesAtLastMs = 0;
+  /** the texts of the lines at `#lastMs`. A count would not do, because two runs of a container can share that time */
+  #lastTexts: string[] = [];
 
   get isAtStart(): boolean {
     return this.#lastMs === -Infinity;
@@ -22,17 +23,17 @@ export class Position {
   copy(): Position {
     const copy = new Position();
     copy.#lastMs = this.#lastMs;
-    copy.#linesAtLastMs = this.#linesAtLastMs;
+    copy.#lastTexts = [...this.#lastTexts];
     return copy;
   }
 
   record(lines: readonly LogLine[]): void {
-    for (const { atMs } of lines) {
+    for (const { atMs, text } of lines) {
       if (atMs > this.#lastMs) {
         this.#lastMs = atMs;
-        this.#linesAtLastMs = 0;
+        this.#lastTexts = [];
       }
-      if (atMs === this.#lastMs) this.#linesAtLastMs++;
+      if (atMs === this.#lastMs) this.#lastTexts.push(text);
     }
   }
 
@@ -41,8 +42,8 @@ export class Position {
    */
   filter(): (line: LogLine) => boolean {
     const lastMs = this.#lastMs;
-    let known = this.#linesAtLastMs;
-    return ({ atMs }) => atMs > lastMs || (atMs === lastMs && known-- <= 0);
+    const known = Map.groupBy(this.#lastTexts, (text) => text);
+    return ({ atMs, text }) => atMs > lastMs || (atMs === lastMs && known.get(text)?.pop() === undefined);
   }
 }
 

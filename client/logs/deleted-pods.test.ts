@@ -1,5 +1,6 @@
 import t from 'tap';
-import { wasInScope } from './deleted-pods.ts';
+import { ApiError } from '../types.ts';
+import { deletedPodLogs, wasInScope } from './deleted-pods.ts';
 
 void t.test('wasInScope reads the name in a field selector as the API server does', (t) => {
   for (const fieldSelector of ['metadata.name=a', 'metadata.name==a', 'spec.nodeName=n,metadata.name=a']) {
@@ -10,4 +11,13 @@ void t.test('wasInScope reads the name in a field selector as the API server doe
     );
   }
   t.end();
+});
+
+void t.test('deletedPodLogs reports a node that is down, but not one without such logs', async (t) => {
+  const list = async () => ({ items: ['down', 'stock'].map((name) => ({ metadata: { name } })) });
+  const request = (_: string, path: string) => Promise.reject(new ApiError(path.includes('down') ? 502 : 404, '', ''));
+  const client = { resource: () => ({ list }), request } as never;
+  const problems: string[] = [];
+  await deletedPodLogs(client, {}, {}, new AbortController().signal, {}, (text) => problems.push(text));
+  t.strictSame(problems, ['cannot read the logs of deleted pods from the node down']);
 });

@@ -4,7 +4,7 @@ import { parseLabelSelector } from '../../api/meta/labels.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import { nodes } from '../resources.ts';
-import type { KubeClient } from '../types.ts';
+import { ApiError, type KubeClient } from '../types.ts';
 import type { PodScope } from './pod-scope.ts';
 import { readLines } from './read-lines.ts';
 import type { ContainerChoice } from './sources-of-pod.ts';
@@ -34,11 +34,13 @@ export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
   return includes({ metadata } satisfies Pod);
 }
 
-async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly DeletedPod[]> {
+/** Resolves with undefined if the node is down. */
+async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly DeletedPod[] | undefined> {
   const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/deletedPods`;
-  // other kubelets have no such path, and a node may be down
-  const answer = await client.request<{ items?: DeletedPod[] }>('GET', path).catch(() => undefined);
-  return answer?.items ?? [];
+  return client.request<{ items?: DeletedPod[] }>('GET', path).then(
+    ({ items = [] }) => items,
+    (error: unknown) => (error instanceof ApiError && error.code >= 500 ? undefined : []), // other kubelets answer 404
+  );
 }
 
 /** Returns the nodes to ask: only one if the scope selects pods by node name, otherwise all. */
@@ -73,11 +75,15 @@ export async function deletedPodLogs(
   range: LogRange,
   signal: AbortSignal,
   { includes = () => true }: ContainerChoice = {},
+  onProblem?: (message: string) => void,
 ): Promise<DeletedLog[]> {
   const names = await nodeNames(client, scope);
   const logs: DeletedLog[] = [];
+  const down: string[] = [];
   await pLimit(requestsMax).map(names, async (node) => {
-    for (const { metadata, containers } of await deletedPodsOn(client, node)) {
+    const pods = await deletedPodsOn(client, node);
+    if (pods === undefined) down.push(node);
+    for (const { metadata, containers } of pods ?? []) {
       if (!wasInScope(metadata, scope)) continue;
       const { namespace = '', name: pod = '', uid: podUid = '' } = metadata;
       for (const container of containers.filter(includes)) {
@@ -86,5 +92,7 @@ export async function deletedPodLogs(
       }
     }
   });
+  const more = down.length > 1 ? ` and ${down.length - 1} more` : '';
+  if (down.length > 0) onProblem?.(`cannot read the logs of deleted pods from the node ${down.sort()[0]}${more}`);
   return logs;
 }

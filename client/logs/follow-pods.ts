@@ -98,12 +98,16 @@ class Follower {
     const position = from ?? this.#resumedTo.get(name)?.copy() ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
     const isReplaced = (): boolean => this.#newest.get(name) !== source;
-    const restOfPrevious = () => containerLog({ ...request, follow: false, previous: true });
-    const passOn = async (log: AsyncIterable<LogLine[]>, isReopened: boolean, isOver = isReplaced): Promise<void> => {
+    const restOfPrevious = (position: Position) =>
+      containerLog({ ...request, position, follow: false, previous: true });
+    /** `position` also counts the lines that we have dropped */
+    let passedOn = position.copy();
+    const passOn = async (log: AsyncIterable<LogLine[]>, isReopened: boolean): Promise<void> => {
       for await (const lines of log) {
         // the container has restarted, so the reopened stream may belong to the new run
-        if (isReopened && isOver()) return;
-        if (isReopened) this.#resumedTo.set(name, position.copy());
+        if (isReopened && isReplaced()) return;
+        passedOn = position.copy();
+        if (isReopened) this.#resumedTo.set(name, passedOn);
         await this.order.push(lines);
       }
     };
@@ -114,7 +118,7 @@ class Follower {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
         // our run may have become the previous one. The request fails if there is no such run, or its log is gone
-        if (isReopened && !position.isAtStart) await passOn(restOfPrevious(), true, () => false).catch(() => {});
+        if (isReopened && !position.isAtStart) await passOn(restOfPrevious(position), true).catch(() => {});
         await passOn(containerLog({ ...request, onOpen: () => this.#problems.forget(source) }), isReopened);
       } catch (error) {
         // a 404 does not prove that the pod is gone: a kubelet that has just started knows no pods yet
@@ -125,7 +129,9 @@ class Follower {
       isReopened = true;
     }
     if (previous || signal.aborted || !isReplaced() || this.#previous.get(name) !== keyOf(source)) return;
-    await passOn(restOfPrevious(), false).catch((error: unknown) => this.#problems.report(error, source));
+    const rest = passedOn.copy();
+    rest.openedAtMs = position.openedAtMs;
+    await passOn(restOfPrevious(rest), false).catch((error: unknown) => this.#problems.report(error, source));
   }
 }
 

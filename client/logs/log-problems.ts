@@ -24,7 +24,10 @@ export class LogProblems {
     const { onProblem, follow } = this.#options;
     const message = messageOf(error);
     const server = unreachedServer(error, source);
-    const key = server ?? `${source.podUid}/${source.container}: ${message}`;
+    // a refused certificate is news during an outage: another cluster may have taken the port
+    const key = server
+      ? `${server} ${message.includes('certificate')}`
+      : `${source.podUid}/${source.container}: ${message}`;
     const isKnown = [...this.#failing.values()].some((keys) => keys.has(key));
     this.#failing.set(source, new Set(this.#failing.get(source)).add(key));
     if (isKnown) return;

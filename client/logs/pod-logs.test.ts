@@ -151,7 +151,7 @@ for (const staleRequests of [0, 1, 2]) {
       await client.resource(pods).create(pod('a', 'a1'));
       const restarted = pod('a', 'a2');
       restarted.status!.containerStatuses![0]!.lastState = { terminated: { exitCode: 0, containerID: 'a1' } };
-      const logs = { old: line(1, 'old') + line(2, 'shutdown'), new: line(3, 'new') + line(4, 'newer') };
+      const logs = { old: line(1, 'old') + line(2, 'shutdown'), new: line(2, 'new') + line(4, 'newer') };
       let requests = 0;
       const stream = async (path: string) => {
         // the first two requests read the history and follow the old run

@@ -61,11 +61,13 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
     return read(source, skipsHistory ? [] : containerLog(request));
   });
   if (options.deleted ?? (sources.length === 0 && !follow)) {
-    const deleted = await deletedPodLogs(client, scope, range, signal, options.containers).catch((error: unknown) => {
-      // this lookup needs permission to list nodes. Report a 403 only if the user explicitly asked for deleted pods
-      if (isForbidden(error) && options.deleted !== true) return [];
-      throw error;
-    });
+    const deleted = await deletedPodLogs(client, scope, range, signal, options.containers, options.onProblem).catch(
+      (error: unknown) => {
+        // this lookup needs permission to list nodes. Report a 403 only if the user explicitly asked for deleted pods
+        if (isForbidden(error) && options.deleted !== true) return [];
+        throw error;
+      },
+    );
     for (const { source, lines } of deleted) {
       options.onSource?.(source, 'deleted');
       history.push(read(source, lines));
