@@ -3,7 +3,6 @@ import { basename, dirname, join } from 'node:path';
 import { readDeletedPod, type DeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
 import { partsOf } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
-import { latestLayout } from '../../state/layout/state.ts';
 import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf, isAuditLog } from './log-names.ts';
 import type { LogKind } from './export-settings.ts';
@@ -60,7 +59,6 @@ function* runsIn(of: PodRun, names: FolderNames, nowMs: number): Generator<Found
 /** Finds the log files to export. */
 export class LogFinder {
   readonly #layout: Layout;
-  readonly #latest: () => Layout;
   readonly #kinds: readonly LogKind[];
   readonly #names = new FolderNames();
   /** the deleted pods whose logs are still on disk, by uid */
@@ -68,7 +66,6 @@ export class LogFinder {
 
   constructor(layout: Layout, kinds: readonly LogKind[]) {
     this.#layout = layout;
-    this.#latest = latestLayout(layout);
     this.#kinds = kinds;
   }
 
@@ -85,7 +82,10 @@ export class LogFinder {
   *#containerLogs(nowMs: number): Generator<FoundLog, void, void> {
     const deleted = this.#deleted;
     this.#deleted = new Map();
-    for (const { name: node, dir } of this.#latest().nodes) {
+    const { dataDir } = this.#layout;
+    // include removed nodes, so that the export keeps their positions until they return
+    for (const node of this.#names.in(dataDir, nowMs).filter((name) => /^node-\d+$/.test(name))) {
+      const dir = join(dataDir, node);
       // a node with real containers keeps its kubelet's files in a subfolder
       const logs = join(existsSync(join(dir, 'kubelet')) ? join(dir, 'kubelet') : dir, 'logs');
       for (const name of this.#names.in(join(logs, 'pods'), nowMs)) {

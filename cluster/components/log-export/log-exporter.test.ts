@@ -183,13 +183,14 @@ void t.test(
   },
 );
 
-void t.test('the logs of a node that is added later are found', (t) => {
+void t.test('the logs of a node are found while it is added and removed, so that none is sent twice', (t) => {
   const dataDir = t.testdir({ 'node-2': { logs: { pods: { ns_p_u: { c: { '0.log': '' } } } } } });
   const scale = (count: number) => saveState({ ...parseClusterConfig(`nodes: {count: ${count}}`, 'c'), dataDir });
   const finder = new LogFinder(scale(1), ['containers']);
-  t.equal(finder.find(0).length, 0);
-  scale(2);
-  t.equal(finder.find(0)[0]?.id, 'u/c/0');
+  for (const count of [2, 1, 2]) {
+    scale(count);
+    t.equal(finder.find(0)[0]?.id, 'u/c/0');
+  }
   t.end();
 });
 

@@ -67,17 +67,22 @@ const podsMax = 10_000;
 const answerMsMax = 2000;
 /** How long to skip API requests after one has failed. */
 const pauseMs = 10_000;
+/** How long to retry at first, because the export starts together with the API servers. */
+const startMs = 8000;
+const retryMs = 250;
 
 /** Caches pod metadata from the API server. */
 export class PodFacts {
   readonly #client: KubeClient;
   readonly #clock: Clock;
   readonly #known = new Map<string, PodMeta>();
+  readonly #retriesUntilMs: number;
   #pausedUntilMs = -Infinity;
 
   constructor(client: KubeClient, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
+    this.#retriesUntilMs = clock.monotonicMs() + startMs;
   }
 
   async resourceOf(run: ContainerRun): Promise<Attributes> {
@@ -88,7 +93,8 @@ export class PodFacts {
    * Returns empty metadata if no API server responds. The export must continue, because logs matter most during an
    * outage.
    */
-  async #fetchMetadata({ namespace, pod, uid, folder }: ContainerRun): Promise<PodMeta> {
+  async #fetchMetadata(run: ContainerRun): Promise<PodMeta> {
+    const { namespace, pod, uid, folder } = run;
     if (this.#clock.monotonicMs() < this.#pausedUntilMs) return {};
     const pending = this.#client.resource(pods, { metadataOnly: true }).get(pod, namespace);
     try {
@@ -99,6 +105,8 @@ export class PodFacts {
     } catch (error) {
       pending.catch(() => {});
       if (isNotFound(error)) return this.#remember(uid, readDeletedPod(folder)?.metadata);
+      if (this.#clock.monotonicMs() < this.#retriesUntilMs)
+        return sleep(retryMs, this.#clock).then(() => this.#fetchMetadata(run));
       this.#pausedUntilMs = this.#clock.monotonicMs() + pauseMs;
       return {};
     }
