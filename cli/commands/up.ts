@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { untilAborted } from '../../base/abort.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -6,6 +6,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { ignoreOutputErrors, print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { enterDelegatedCgroup } from '../../base/system/cgroup-mounts.ts';
+import { textOrEmpty } from '../../base/system/text-or-empty.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
@@ -57,6 +58,20 @@ const timeoutMs = 200_000;
 /** Reloads the cluster's layout, because `kuorum scale` may have changed it. */
 const current = ({ layout }: Cluster): Cluster => new Cluster(findState(layout.dataDir) ?? layout);
 
+const authorityOf = ({ layout }: Cluster): string => textOrEmpty(join(layout.pkiDir, 'ca.crt'));
+
+/** Says why the cluster with this certificate authority no longer runs; undefined while it does. */
+function endingOf(cluster: Cluster, authority: string, isService: boolean): string | undefined {
+  const { layout } = cluster;
+  if (isStoppedByCommand(layout)) return 'The cluster was stopped by another command';
+  if (isService) return undefined;
+  if (![authority, ''].includes(authorityOf(cluster))) return 'Another command has replaced the cluster with a new one';
+  const isGone = hasCrashed(layout, 'front') && hasLostProject(layout.dataDir);
+  return isGone
+    ? 'The cluster has stopped, because its project is gone. If you have moved it, run `kuorum up` there'
+    : undefined;
+}
+
 /** Opens the dashboard when the user presses `d`. The dashboard's code is not loaded until then. */
 async function listenForDashboard({ layout }: Cluster): Promise<void> {
   const { listenToKeys } = await import('../dashboard/terminal-keys.ts');
@@ -75,15 +90,18 @@ async function listenForDashboard({ layout }: Cluster): Promise<void> {
 /**
  * Shows the cluster's state until this process is interrupted, or another command has stopped the cluster. On a
  * terminal it redraws one line; elsewhere it prints a line whenever something other than the revision changes.
+ * Resolves with the reason if the cluster has ended.
  */
-async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boolean): Promise<void> {
+async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boolean): Promise<string | undefined> {
   const progress = new ProgressLine();
   const { isShown: terminal, say } = progress;
   if (terminal) await listenForDashboard(cluster);
   const restarter = isService ? componentRestarter(cluster.layout, { covers: () => true, isService, say }) : undefined;
   let shown = '';
   let crashed: string[] = [];
-  while (!signal.aborted && !isStoppedByCommand(cluster.layout)) {
+  const authority = authorityOf(cluster);
+  let ending: string | undefined;
+  while (!signal.aborted && (ending = endingOf(cluster, authority, isService)) === undefined) {
     const { layout } = current(cluster);
     const known = crashed;
     // a replica exits by itself when a command removes its member
@@ -104,6 +122,7 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
   }
   await restarter?.stop();
   if (terminal) print('');
+  return ending;
 }
 
 interface Running {
@@ -202,9 +221,9 @@ export async function up(options: UpOptions): Promise<void> {
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) }, notifySocket);
   longWaits.tell = undefined; // the status line shows the state from now on
-  await watchStatus(cluster, interrupted, isService);
-  if (!interrupted.aborted) {
-    print('The cluster was stopped by another command');
+  const ending = await watchStatus(cluster, interrupted, isService);
+  if (ending !== undefined) {
+    print(ending);
     process.exit(0);
   }
   const stop = (): Promise<void> => stopAll(cluster, interrupted);
