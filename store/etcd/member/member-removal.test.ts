@@ -101,7 +101,8 @@ void t.test('each removed leader hands over, whichever member applies the remova
       async () => (await refusal(client(leader).call('Cluster/MemberRemove', removal))) === 'accepted',
     );
     await eventually('another member leads', () => !['', removed].includes(stays.status().leader));
-    t.match(stays.describe().lastLeaderChange, { reason: /^leadership transfer/ });
+    const next = cluster.running.find(({ id }) => id === stays.status().leader)!;
+    t.match(next.describe().lastLeaderChange, { reason: /^leadership transfer/ });
     await cluster.stopMember(leader);
   }
 });

@@ -278,7 +278,10 @@ async function fetchIdentity(parts: IdentityParts): Promise<Identity> {
     const infos = await askOthers(parts, causes);
     if (infos.length === 0) {
       const reasons = ['could not retrieve cluster information from the given URLs', ...causes.values()].join('; ');
-      trouble = `${reasons}. All members must run Kuorum: it cannot join members of etcd`;
+      // etcd's peer port speaks HTTP/1
+      trouble = reasons.includes('HTTP')
+        ? `${reasons}. All members must run Kuorum: it cannot join members of etcd`
+        : reasons;
     }
     for (const info of infos) {
       try {

@@ -294,7 +294,7 @@ void t.test('a call cut off by a disconnect is not marked unsent; a call to an H
     t,
     createServer((socket) => void socket.on('error', () => {}).write('HTTP/1.1 400 Bad Request\r\n\r\n')),
   );
-  t.match(await failureOf(clientOf(t, old).unary(echo, Buffer.of(), timeoutMs)), { message: /a frame of \d+ bytes/ });
+  t.match(await failureOf(clientOf(t, old).unary(echo, Buffer.of(), timeoutMs)), { message: /speaks HTTP\/1/ });
 });
 
 /** Echoes the request, using node:http2. */
