@@ -86,9 +86,11 @@ export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock:
   ),
 });
 
+export const unknownEnd = { exitCode: 137, reason: 'ContainerStatusUnknown' } as const;
+
 /** A runtime that has lost track of a container may report exit code 0, which must not count as success. */
 const failedIfUnknown = (found: ObservedContainer): ObservedContainer =>
-  found.state === containerState.unknown ? { ...found, exitCode: 137, reason: 'ContainerStatusUnknown' } : found;
+  found.state === containerState.unknown ? { ...found, ...unknownEnd } : found;
 
 /** Reads all sandboxes and containers of a pod from the runtime. */
 export async function observePod(cri: CriClient, uid: string): Promise<ObservedPod> {

@@ -3,6 +3,7 @@ import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import { finalStatusOfLost } from './lost-container.ts';
 import { mountedVolumes } from './mounted-volumes.ts';
 import { planEnd } from './plan-end.ts';
 import type { PodRecord, ProbeResults } from './pod-record.ts';
@@ -89,7 +90,7 @@ class Planner {
    */
   start(container: Container, after?: ObservedContainer): void {
     const { observed, record, nowMs } = this.#input;
-    if (this.#waitsForHook) return;
+    if (this.#waitsForHook || finalStatusOfLost(this.#input, container)) return;
     const retryAtMs = record.waiting.get(container.name)?.retryAtMs ?? 0;
     const leftMs = after ? backoffLeftMs(record.restarts.get(container.name), finishedMsOf(after), nowMs) : 0;
     const atMs = Math.max(retryAtMs, nowMs + leftMs);
@@ -241,7 +242,8 @@ function isOver(input: PlanInput, round: number): boolean {
     return found && isExited(found) && !restartsAfter(input, container, found) ? found : undefined;
   };
   const hasFailed = pod.spec?.initContainers?.some((container) => (endedOf(container)?.exitCode ?? 0) !== 0);
-  return hasFailed === true || (pod.spec?.containers ?? []).every((container) => endedOf(container) !== undefined);
+  const hasEnded = (container: Container): boolean => Boolean(endedOf(container) ?? finalStatusOfLost(input, container));
+  return hasFailed === true || (pod.spec?.containers ?? []).every(hasEnded);
 }
 
 const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };

@@ -13,6 +13,7 @@ import type {
 import { rfc3339 } from '../../../base/clock.ts';
 import { goDurationText } from '../../../base/time/go-duration.ts';
 import { containerState } from '../../cri/types.ts';
+import { finalStatusOfLost } from '../plan/lost-container.ts';
 import { finishedMsOf, isExited, isRunning, newestOf } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { hasCompleted, restartsAfter } from '../plan/plan.ts';
@@ -139,6 +140,8 @@ const userOf = ({ uid, gid, supplementalGroups }: LinuxContainerUser): Container
 });
 
 function statusOf(input: StatusInput, container: Container): ContainerStatus {
+  const lost = finalStatusOfLost(input, container);
+  if (lost) return lost;
   const found = newestOf(input.observed, container.name);
   const { state, lastState } = stateOf(input, container, found);
   const isInit = input.pod.spec?.initContainers?.includes(container) ?? false;

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { validatePodStatusUpdate } from '../../../api/kinds/core/pod-validation.ts';
 import type { Container, Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
 import { containerState } from '../../cri/types.ts';
@@ -56,8 +57,11 @@ const isFinal = ({ phase }: PodStatus): boolean => phase === 'Succeeded' || phas
 const isInitialized = ({ conditions = [] }: PodStatus): boolean =>
   conditions.some(({ type, status }) => type === 'Initialized' && status === 'True');
 
-function brokenRule(before: PodStatus, status: PodStatus, state: ObservedPod): string | undefined {
+function brokenRule(old: Pod, status: PodStatus, state: ObservedPod): string | undefined {
+  const before = old.status!;
   const { containerStatuses = [] } = status;
+  const [refusal] = validatePodStatusUpdate({ ...old, status }, old);
+  if (refusal) return `the API server accepts the status: ${JSON.stringify(refusal)}`;
   if (isFinal(status) && state.containers.some(isRunning)) return 'no container runs in a final phase';
   if (isFinal(before) && status.phase !== before.phase) return 'a final phase never changes';
   if (isInitialized(before) && !isInitialized(status)) return 'Initialized never goes back';
@@ -68,7 +72,7 @@ function brokenRule(before: PodStatus, status: PodStatus, state: ObservedPod): s
   return undefined;
 }
 
-/** Takes a random pod through exits, lost sandboxes, a deadline or a deletion. Returns the first rule that breaks. */
+/** Takes a random pod through exits, lost sandboxes or runtimes, a deadline or a deletion. Returns a broken rule. */
 function live(random: Random): string | undefined {
   const subject = randomPod(random);
   const own = record();
@@ -80,16 +84,23 @@ function live(random: Random): string | undefined {
     const ending = step >= endsAtStep || isFinal(status);
     const input = { pod: { ...subject, status }, observed: state, record: own, probes: () => passingProbes, nowMs };
     status = podStatus({ ...input, runtimeName: 'test', hostIps: [], ending });
-    const broken = brokenRule(input.pod.status, status, state);
+    const broken = brokenRule(input.pod, status, state);
     if (broken) return broken;
     const next = ending || isFinal(status) ? undefined : plan(input);
     const [action] = (next && !next.isOver ? next : planEnd(input, 0, false)).actions;
+    const debugged = status.ephemeralContainerStatuses?.find(({ state }) => !state?.waiting);
+    if (action?.type === 'start-container' && action.container.name === debugged?.name)
+      return 'an ephemeral container runs once';
     if (action?.type === 'stop-sandbox') own.stoppedSandboxes.add(action.id);
     if (action?.type === 'stop-container' && action.replaced) own.replaced.add(action.id);
     state = perform(state, action, random);
     const victim = pick(random, undefined, ...state.containers.filter(isRunning));
     if (random.below(2) === 0) state = exit(state, victim?.id, pick(random, 0, 0, 0, 1, 42));
     if (random.below(25) === 0) state = withoutSandbox(state);
+    if (!ending && random.below(25) === 0) {
+      state = observed([], []);
+      for (const known of [own.replaced, own.stoppedSandboxes]) known.clear();
+    }
   }
   return isFinal(status) ? undefined : 'a pod that ends reaches a final phase';
 }

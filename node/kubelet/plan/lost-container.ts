@@ -1,0 +1,25 @@
+import { mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
+import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { newestOf, unknownEnd, type ObservedPod } from './observed-pod.ts';
+
+/**
+ * Returns the status of a main or ephemeral container that the runtime has lost, if it must not run again. The runtime
+ * of a copied or restored cluster has no containers, so only the pod's status shows which of them have run.
+ */
+export function finalStatusOfLost(
+  { pod: { spec, status }, observed }: { readonly pod: Pod; readonly observed: ObservedPod },
+  container: Container,
+): ContainerStatus | undefined {
+  if (newestOf(observed, container.name) !== undefined) return undefined;
+  const hasName = ({ name }: ContainerStatus): boolean => name === container.name;
+  const ephemeral = status?.ephemeralContainerStatuses?.find(hasName);
+  if (ephemeral?.state?.running) {
+    const terminated = { ...unknownEnd, ...ephemeral.state.running };
+    return { ...ephemeral, state: { terminated } };
+  }
+  if (ephemeral?.state?.terminated) return ephemeral;
+  const main = status?.containerStatuses?.find(hasName);
+  const exitCode = main?.state?.terminated?.exitCode;
+  if (exitCode === undefined || restartsOnExit(container, spec, exitCode)) return undefined;
+  return mayRestartAllContainers(spec) ? undefined : main;
+}
