@@ -9,6 +9,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -82,6 +83,15 @@ void t.test('the last backup of each of three earlier clusters stays', async (t)
     lasts.push(files.at(-1)!);
   }
   t.strictSame(files.filter(existsSync), [...lasts.slice(1, -1), ...files.slice(-2)]);
+});
+
+void t.test('backups that cannot be read stay', async (t) => {
+  const to = join(directory, 'unreadable');
+  mkdirSync(to);
+  const names = [1, 2, 3, 4, 5].map((i) => `kuorum-20200101T00000${i}Z.db`);
+  for (const name of names) symlinkSync(join(directory, 'unmounted-disk', name), join(to, name));
+  const address = addressOf((await oneMember(t)).clientUrl(0));
+  t.strictSame((await backUp({ address, directory: to, keep: 1, signal: never })).removed, []);
 });
 
 void t.test('without --keep, each run deletes at most one old backup', async (t) => {

@@ -18,6 +18,7 @@ import { withBackup } from './with-backup.ts';
 
 const defaultKeep = 24;
 const earlierClustersMax = 3;
+const unknownUid = 'unknown';
 
 export interface BackupOptions {
   readonly address: StoreAddress;
@@ -87,13 +88,14 @@ async function prune(
   const surplus = names.slice(0, behind).slice(0, -(keep ?? defaultKeep));
   const uids = new Map<number, Promise<string | undefined>>();
   // a damaged file counts as our own. One that we may not read could be any cluster's
-  const unreadable = (error: unknown) => ('syscall' in Object(error) ? 'unknown' : undefined);
+  const unreadable = (error: unknown) => ('syscall' in Object(error) ? unknownUid : undefined);
   const uidAt = (i: number) =>
     uids.getOrInsertComputed(i, () => withBackup(join(directory, names[i]!), clusterUidOf).catch(unreadable));
   const spared: string[] = [];
   const removed: string[] = [];
   for (const [i, name] of surplus.entries()) {
     const uid = await uidAt(i);
+    if (uid === unknownUid) continue;
     const isLastOfOther = uid !== undefined && uid !== ownUid && uid !== (await uidAt(i + 1));
     (isLastOfOther ? spared : removed).push(name);
     // without --keep, remove at most one file, because another schedule may keep a longer history in this folder
