@@ -3,13 +3,17 @@ import type { KubeClient } from '../types.ts';
 import { readLines } from './read-lines.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
 
+const sameTimeTextsMax = 1000;
+
 /** Remembers which lines of a log have been read, so that reading can continue on a new connection. */
 export class Position {
   /** when the log was first opened, by the monotonic clock */
   openedAtMs: number | undefined;
   #lastMs = -Infinity;
-  /** the texts of the lines at `#lastMs`. A count would not do, because two runs of a container can share that time */
+  /** the first texts at `#lastMs`. A count would not do, because two runs of a container can share that time */
   #lastTexts: string[] = [];
+  /** the number of further lines at that time */
+  #further = 0;
 
   get isAtStart(): boolean {
     return this.#lastMs === -Infinity;
@@ -24,6 +28,7 @@ export class Position {
     const copy = new Position();
     copy.#lastMs = this.#lastMs;
     copy.#lastTexts = [...this.#lastTexts];
+    copy.#further = this.#further;
     return copy;
   }
 
@@ -32,8 +37,11 @@ export class Position {
       if (atMs > this.#lastMs) {
         this.#lastMs = atMs;
         this.#lastTexts = [];
+        this.#further = 0;
       }
-      if (atMs === this.#lastMs) this.#lastTexts.push(text);
+      if (atMs < this.#lastMs) continue;
+      if (this.#lastTexts.length < sameTimeTextsMax) this.#lastTexts.push(text);
+      else this.#further++;
     }
   }
 
@@ -43,7 +51,14 @@ export class Position {
   filter(): (line: LogLine) => boolean {
     const lastMs = this.#lastMs;
     const known = Map.groupBy(this.#lastTexts, (text) => text);
-    return ({ atMs, text }) => atMs > lastMs || (atMs === lastMs && known.get(text)?.pop() === undefined);
+    const total = this.#lastTexts.length + this.#further;
+    let dropped = 0;
+    return ({ atMs, text }) => {
+      if (atMs !== lastMs) return atMs > lastMs;
+      const isKnown = dropped < sameTimeTextsMax ? known.get(text)?.pop() !== undefined : dropped < total;
+      if (isKnown) dropped++;
+      return !isKnown;
+    };
   }
 }
 

@@ -71,6 +71,15 @@ void t.test('Position finds the first new line after a reconnect', async (t) => 
   t.strictSame(texts, ['d', 'e']);
 });
 
+void t.test('Position continues among thousands of lines with one time', async (t) => {
+  const lines = Array.from({ length: 3000 }, (_, i) => ({ source: source('web'), atMs: 1, text: `${i % 1700}` }));
+  for (const read of [1, 999, 1000, 1001, 2500, 3000]) {
+    const position = new Position();
+    position.record(lines.slice(0, read));
+    t.strictSame(lines.filter(position.copy().filter()), lines.slice(read));
+  }
+});
+
 const podWith = (status: object): Pod => ({
   metadata: { name: 'web', namespace: 'default', uid: 'u' },
   spec: { containers: [], nodeName: 'n' },
