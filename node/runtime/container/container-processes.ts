@@ -11,6 +11,10 @@ export function isRootedIn(containerId: string, mounts: string): boolean {
   return root?.includes(containerId) === true;
 }
 
+/** Kills a process only if it belongs to the container. Returns true if it did. */
+export const killIfRootedIn = async (containerId: string, pid: number): Promise<boolean> =>
+  isRootedIn(containerId, await readTextOrEmpty(`/proc/${pid}/mountinfo`)) && killIfThere(pid);
+
 const killRoundsMax = 500;
 
 /**
@@ -20,10 +24,7 @@ const killRoundsMax = 500;
 export async function killRemainingProcesses(containerId: string): Promise<void> {
   for (let round = 0; round < killRoundsMax; round++) {
     let killed = 0;
-    for (const pid of await allPids()) {
-      const mounts = await readTextOrEmpty(`/proc/${pid}/mountinfo`);
-      if (isRootedIn(containerId, mounts) && killIfThere(pid)) killed++;
-    }
+    for (const pid of await allPids()) if (await killIfRootedIn(containerId, pid)) killed++;
     if (killed === 0) return;
     await sleep(10);
   }

@@ -24,7 +24,7 @@ import type { MissingFeatures } from '../missing-features.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
 import { killRemainingProcesses } from './container-processes.ts';
-import type { ExecRequest } from './exec-process.ts';
+import { endLeftoverExecs, type ExecRequest } from './exec-process.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
@@ -319,11 +319,12 @@ export class Containers {
   async #takeOver(record: ContainerRecord): Promise<void> {
     if (record.state !== containerState.running) return;
     const folder = this.folderOf(record.id);
-    const { commands, clock } = this.#options;
+    const { commands, clock, log } = this.#options;
     const isStarted = await hasStarted(folder);
     // a copy of the data folder may lack the pipes
     if (isStarted && existsSync(join(folder, 'stdout'))) {
       const hasEnded = isAbandoned(folder);
+      await endLeftoverExecs(folder, record.id).catch((err: unknown) => log.warn({ err }, 'cannot end earlier execs'));
       this.#follow(record, await SupervisedProcess.resume(this.#supervision(record)));
       // never report it as running: the kubelet would stop it, and restart it even if it had succeeded
       if (hasEnded) await this.#running.get(record.id)?.ended;

@@ -1,13 +1,14 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { sleep } from '../../../base/clock.ts';
+import { readTextOrEmpty } from '../../../base/system/read-or-empty.ts';
 import { spawn } from '../../../base/system/spawn.ts';
 import type { OciProcess } from '../bundle/spec.ts';
 import { newId } from '../../cri/record-ids.ts';
-import { killIfThere } from './container-processes.ts';
+import { killIfRootedIn, killIfThere } from './container-processes.ts';
 import { type OciCommands, loggedError } from '../oci/oci-runtime.ts';
 import { setTerminalSize, terminalNameIn, withTerminal, type TerminalSize } from './terminal.ts';
 
@@ -26,6 +27,19 @@ export interface ExecRequest {
 /** The exit codes of OCI runtimes if the process did not start. */
 const notStartedCodes = [126, 127, 255, 1];
 const killRoundsMax = 500;
+
+/**
+ * Cleans up after the `exec` calls of a runtime that has ended. Processes with a terminal are killed, as when their
+ * client disconnects: they would wait for input forever.
+ */
+export async function endLeftoverExecs(folder: string, containerId: string): Promise<void> {
+  const files = (await readdir(folder)).filter((name) => name.startsWith('exec-'));
+  for (const name of files.filter((each) => each.endsWith('.tty'))) {
+    const pid = Number(await readTextOrEmpty(join(folder, name.replace(/tty$/, 'pid'))));
+    await killIfRootedIn(containerId, pid);
+  }
+  for (const name of files) await rm(join(folder, name), { force: true });
+}
 
 /** A process that `exec` starts in a running container. */
 export class ExecProcess {
