@@ -133,6 +133,19 @@ void t.test('the pull that began last names the image, in whatever order the pul
   }
 });
 
+void t.test('a slow pull does not undo the rollback of its tag', async (t) => {
+  const { registry, store } = await setup(t);
+  const name = `${registry.host}/app:dev`;
+  const good = makeImage([['good']]);
+  registry.putImage('dev', good);
+  await store.pull(name);
+  const bad = await slowPull(registry, await ImageStore.open(store.folder), 'bad');
+  registry.putImage('dev', good);
+  await store.pull(name);
+  await bad.finish();
+  t.equal((await store.resolve(name))?.id, digestOf(good.config));
+});
+
 void t.test('a pull that joins a slow one gets what the tag names by then', async (t) => {
   const { registry, store } = await setup(t);
   const old = await slowPull(registry, store, 'old');

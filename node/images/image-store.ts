@@ -365,7 +365,9 @@ export class ImageStore {
         const free = names.filter((name) => !isOvertaken({ name, image: id, ...origin }, before));
         // an image without a name is recorded under its id, so that it can still be found
         const wanted = free.length === 0 ? [id] : free;
-        const isKnown = (record: ImageRecord): boolean => record.image === id && record.isLoaded === origin.isLoaded;
+        // a known name gets a newer stamp too, or a slower pull of another image would take the name
+        const isKnown = ({ image, isLoaded, sinceMs = 0 }: ImageRecord): boolean =>
+          image === id && isLoaded === origin.isLoaded && sinceMs >= (origin.sinceMs ?? 0);
         const known = new Set(before.filter(isKnown).map(({ name }) => name));
         for (const name of wanted) if (!known.has(name)) await this.#names.put({ name, image: id, ...origin });
         image = await this.#image(id, await this.#names.list());
