@@ -124,6 +124,7 @@ export class StoreProcesses {
   }
 
   async signal(member: StoreMember, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    if (!isRunning(member)) return;
     const exit = once(member.process, 'exit');
     member.process.kill(signal);
     await exit;
@@ -185,7 +186,7 @@ export class StoreProcesses {
 
   async stop(): Promise<void> {
     for (const { client } of this.members) client.close();
-    await Promise.all(this.members.filter(isRunning).map((member) => this.signal(member, 'SIGKILL')));
+    await Promise.all(this.members.map((member) => this.signal(member, 'SIGKILL')));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
