@@ -24,14 +24,6 @@ export class Position {
     return rfc3339(this.#lastMs);
   }
 
-  copy(): Position {
-    const copy = new Position();
-    copy.#lastMs = this.#lastMs;
-    copy.#lastTexts = [...this.#lastTexts];
-    copy.#further = this.#further;
-    return copy;
-  }
-
   record(lines: readonly LogLine[]): void {
     for (const { atMs, text } of lines) {
       if (atMs > this.#lastMs) {
@@ -71,8 +63,10 @@ export interface ContainerLogRequest {
   /** reads the container's previous run */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
-  readonly onOpen?: () => void;
 }
+
+/** The seconds since a monotonic time, rounded up. */
+export const secondsSince = (ms: number): number => Math.floor((systemClock.monotonicMs() - ms) / 1000) + 1;
 
 function pathOf({ source, range, position, follow, previous }: ContainerLogRequest): string {
   const query = new URLSearchParams({ container: source.container, timestamps: 'true' });
@@ -81,7 +75,7 @@ function pathOf({ source, range, position, follow, previous }: ContainerLogReque
   if (!position.isAtStart) query.set('sinceTime', position.sinceTime);
   else if (range.tailLines === 0 && position.openedAtMs !== undefined) {
     // a second `tailLines=0` would skip the lines that were written between the two connections
-    query.set('sinceSeconds', `${Math.ceil((systemClock.monotonicMs() - position.openedAtMs) / 1000)}`);
+    query.set('sinceSeconds', `${secondsSince(position.openedAtMs)}`);
   } else {
     if (range.tailLines !== undefined) query.set('tailLines', `${range.tailLines}`);
     if (range.sinceSeconds !== undefined) query.set('sinceSeconds', `${range.sinceSeconds}`);
@@ -90,17 +84,28 @@ function pathOf({ source, range, position, follow, previous }: ContainerLogReque
   return `/api/v1/namespaces/${namespace}/pods/${pod}/log?${query.toString()}`;
 }
 
-/** Reads a container's log from `position`, and advances the position. Throws an ApiError if the request fails. */
-export async function* containerLog(request: ContainerLogRequest): AsyncGenerator<LogLine[], void, void> {
-  const { client, source, position, signal } = request;
-  if (client.stream === undefined) throw new Error('this client cannot read logs');
+async function* unreadLines(
+  chunks: AsyncIterable<Uint8Array>,
+  { source, position }: ContainerLogRequest,
+): AsyncGenerator<LogLine[], void, void> {
   const isNew = position.isAtStart ? undefined : position.filter();
-  const chunks = await client.stream(pathOf(request), signal);
-  position.openedAtMs ??= systemClock.monotonicMs();
-  request.onOpen?.();
   for await (const all of readLines(chunks, source)) {
     const lines = isNew === undefined ? all : all.filter(isNew);
     position.record(lines);
     if (lines.length > 0) yield lines;
   }
+}
+
+/** Opens a container's log at `position`. Reading the result advances the position. Throws an ApiError. */
+export async function openLog(request: ContainerLogRequest): Promise<AsyncGenerator<LogLine[], void, void>> {
+  const { client, position, signal } = request;
+  if (client.stream === undefined) throw new Error('this client cannot read logs');
+  const chunks = await client.stream(pathOf(request), signal);
+  position.openedAtMs ??= systemClock.monotonicMs();
+  return unreadLines(chunks, request);
+}
+
+/** Like `openLog`, but sends the request when the first lines are read. */
+export async function* containerLog(request: ContainerLogRequest): AsyncGenerator<LogLine[], void, void> {
+  yield* await openLog(request);
 }

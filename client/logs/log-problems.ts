@@ -3,11 +3,14 @@ import { ApiError } from '../types.ts';
 import type { PodLogsOptions } from './pod-logs-options.ts';
 import type { LogSource } from './types.ts';
 
+/** True if a server has answered that it cannot serve this log. False if a connection failed, so a retry may help. */
+export const isRefusal = (error: unknown): boolean =>
+  error instanceof ApiError && error.code !== 0 && !error.message.includes('/containerLogs/');
+
 /** Names the server that a failed request did not reach. Undefined if the error concerns only this log. */
 function unreachedServer(error: unknown, { node }: LogSource): string | undefined {
-  if (!(error instanceof ApiError)) return undefined;
-  if (error.code === 0) return 'the API server';
-  return error.message.includes('/containerLogs/') ? `the node ${node}` : undefined;
+  if (!(error instanceof ApiError) || isRefusal(error)) return undefined;
+  return error.code === 0 ? 'the API server' : `the node ${node}`;
 }
 
 /** Reports each problem once, however many logs and retries fail because of it. */
@@ -34,7 +37,11 @@ export class LogProblems {
     if (server === undefined) return onProblem?.(message, source);
     // keep only the root cause, which the message names last, after the request and any proxies
     const cause = message.replace(/ \([^()]*\)$/, '').replace(/^.*: (\d{3} )?/s, '');
-    onProblem?.(`cannot read logs from ${server} (${cause})${follow && source.isRunning ? '; retrying' : ''}`);
+    onProblem?.(`cannot read logs from ${server} (${cause})${follow ? '; retrying' : ''}`);
+  }
+
+  has(source: LogSource): boolean {
+    return this.#failing.has(source);
   }
 
   forget(source: LogSource): void {

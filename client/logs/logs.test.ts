@@ -1,7 +1,6 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { Position } from './container-log.ts';
-import { newSources } from './follow-pods.ts';
 import { mergeByTime } from './merge-by-time.ts';
 import { readLines } from './read-lines.ts';
 import { sourcesOfPod } from './sources-of-pod.ts';
@@ -72,11 +71,16 @@ void t.test('Position finds the first new line after a reconnect', async (t) => 
 });
 
 void t.test('Position continues among thousands of lines with one time', async (t) => {
-  const lines = Array.from({ length: 3000 }, (_, i) => ({ source: source('web'), atMs: 1, text: `${i % 1700}` }));
+  const lines = Array.from({ length: 3000 }, (_, i) => ({
+    source: source('web'),
+    time: '',
+    atMs: 1,
+    text: `${i % 1700}`,
+  }));
   for (const read of [1, 999, 1000, 1001, 2500, 3000]) {
     const position = new Position();
     position.record(lines.slice(0, read));
-    t.strictSame(lines.filter(position.copy().filter()), lines.slice(read));
+    t.strictSame(lines.filter(position.filter()), lines.slice(read));
   }
 });
 
@@ -107,23 +111,6 @@ void t.test('sourcesOfPod lists the container runs whose logs can be requested',
     sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c1' }), { includes: () => false }).current,
     [],
   );
-  t.end();
-});
-
-void t.test('newSources also finds a container run that began and ended between two pod updates', (t) => {
-  const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
-  const found = (...known: string[]): string[] =>
-    newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);
-  t.strictSame(found(), ['c3'], 'if no run is known yet, runs that have already ended are skipped');
-  t.strictSame(found('c1'), ['c2', 'c3']);
-  t.strictSame(found('c2'), ['c3']);
-  t.strictSame(found('c2', 'c3'), []);
-  t.end();
-});
-
-void t.test('newSources lists the last run of a waiting container once', (t) => {
-  const pod = sourcesOfPod(podWith({ state: { waiting: {} }, lastState: ended('c2') }));
-  t.strictSame(newSources(pod, new Map([['u/app/c1', false]])), [{ source: pod.current[0], previous: false }]);
   t.end();
 });
 

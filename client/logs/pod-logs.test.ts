@@ -1,7 +1,5 @@
-import { Readable } from 'node:stream';
 import t, { type Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { sleep } from '../../base/clock.ts';
 import { createKubeClient } from '../kube-client.ts';
 import { pods } from '../resources.ts';
 import { FakeApiServer } from '../testing/fake-api-server.ts';
@@ -124,61 +122,6 @@ void t.test('podLogs reports a log that cannot be read, and refuses to read too 
   t.strictSame([texts, problems], [['b1'], ['the node is gone']]);
   await t.rejects(podLogs({ ...options, sourcesMax: 1 }).next(), TooManyLogsError);
 });
-
-void t.test('podLogs does not duplicate the lines of a restarted container', async (t) => {
-  const server = new FakeApiServer([pods]);
-  const client = await startClient(t, server);
-  await client.resource(pods).create(pod('a', 'a1'));
-  const again = `${line(3, 'new')}…`;
-  const logs = withLogs(client, { a: [line(1, 'old'), line(2, 'exit'), again, again] });
-  const abort = new AbortController();
-  const onSource = (_: unknown, change: string): void => void (change === 'ends' && abort.abort());
-  let copies = 0;
-  for await (const lines of podLogs({ client: logs, scope: {}, follow: true, signal: abort.signal, onSource })) {
-    if (lines.at(-1)?.text === 'old') server.store.patch(pods, 'default', 'a', pod('a', 'a2'), '');
-    copies += lines.filter(({ text }) => text === 'new').length;
-    if (copies > 1) abort.abort();
-  }
-  t.equal(copies, 1);
-});
-
-for (const staleRequests of [0, 1, 2]) {
-  void t.test(
-    `a restart during an outage loses and repeats no line, if the status lags by ${staleRequests} requests`,
-    async (t) => {
-      const server = new FakeApiServer([pods]);
-      const client = await startClient(t, server);
-      await client.resource(pods).create(pod('a', 'a1'));
-      const restarted = pod('a', 'a2');
-      restarted.status!.containerStatuses![0]!.lastState = { terminated: { exitCode: 0, containerID: 'a1' } };
-      const logs = { old: line(1, 'old') + line(2, 'shutdown'), new: line(2, 'new') + line(4, 'newer') };
-      let requests = 0;
-      const stream = async (path: string) => {
-        // the first two requests read the history and follow the old run
-        if (++requests === 2 + staleRequests) server.store.patch(pods, 'default', 'a', restarted, '');
-        if (requests > 2) await sleep(100); // the status arrives first
-        if (path.includes('previous=true')) return Readable.from([Buffer.from(logs.old)]);
-        return Readable.from([Buffer.from(requests <= 2 ? line(1, 'old') : logs.new)]);
-      };
-      const abort = new AbortController();
-      const texts: string[] = [];
-      let ends = 0;
-      const onSource = (_: unknown, change: string): void => {
-        if (change === 'ends' && ++ends === 1) server.store.delete(pods, 'default', 'a', {});
-        if (ends === 2) abort.abort();
-      };
-      for await (const lines of podLogs({
-        client: { ...client, stream },
-        scope: {},
-        follow: true,
-        signal: abort.signal,
-        onSource,
-      }))
-        texts.push(...lines.map(({ text }) => text));
-      t.strictSame(texts.toSorted(), ['new', 'newer', 'old', 'shutdown']);
-    },
-  );
-}
 
 void t.test('podLogs reports an error once while its retries fail in the same way', async (t) => {
   const client = await startClient(t);

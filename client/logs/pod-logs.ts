@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/types/core-v1.ts';
+import { systemClock } from '../../base/clock.ts';
 import { isForbidden } from '../api-errors.ts';
 import { pods } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
@@ -38,6 +39,7 @@ export async function podsIn(client: KubeClient, scope: PodScope, signal?: Abort
  */
 export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[], void, void> {
   const { client, scope, signal, range = {}, follow = false, previous = false } = options;
+  const beganMs = systemClock.monotonicMs();
   const found = (await podsIn(client, scope, signal)).map((pod) => sourcesOfPod(pod, options.containers));
   const sources = found.flatMap((each) => (previous ? each.previous : each.current));
   const sourcesMax = options.sourcesMax ?? sourcesMaxDefault;
@@ -76,5 +78,5 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
   yield* mergeByTime(history);
   if (!follow || signal.aborted) return;
   if (sources.length === 0) options.onWaiting?.();
-  yield* followPods(options, positions, problems);
+  yield* followPods(options, positions, problems, beganMs);
 }

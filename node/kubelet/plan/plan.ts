@@ -242,7 +242,8 @@ function isOver(input: PlanInput, round: number): boolean {
     return found && isExited(found) && !restartsAfter(input, container, found) ? found : undefined;
   };
   const hasFailed = pod.spec?.initContainers?.some((container) => (endedOf(container)?.exitCode ?? 0) !== 0);
-  const hasEnded = (container: Container): boolean => Boolean(endedOf(container) ?? finalStatusOfLost(input, container));
+  const hasEnded = (container: Container): boolean =>
+    Boolean(endedOf(container) ?? finalStatusOfLost(input, container));
   return hasFailed === true || (pod.spec?.containers ?? []).every(hasEnded);
 }
 
