@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
+import { nodeMatchesSelector } from '../../api/pods/node-selection.ts';
 import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import { messageOf } from '../../client/api-errors.ts';
@@ -337,7 +338,16 @@ export class NodeKubelet implements Kubelet {
         amountsOf(resources.capacity)['pods'] ?? 0,
         this.#options.runtimeEndpoint === 'oci',
       ),
-      node: () => ({ name: nodeName, ips: familyItems(nodeIp), allocatable: resources.allocatable }),
+      node: () => ({
+        name: nodeName,
+        ips: familyItems(nodeIp),
+        allocatable: resources.allocatable,
+        matches: async (selector) => {
+          const matches = (): boolean => nodeMatchesSelector(this.#agent.node ?? {}, selector);
+          if (!matches()) await this.#agent.recheck(); // a label may be new
+          return matches();
+        },
+      }),
       changed: (uid) => this.#workers.wake(uid),
     });
   }

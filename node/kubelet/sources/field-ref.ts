@@ -2,12 +2,13 @@ import { containerNamed } from '../../../api/pods/containers.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { goQuote } from '../../../api/meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../../../api/meta/quantity.ts';
-import type { Container, Pod, ResourceFieldSelector } from '../../../api/types/core-v1.ts';
+import type { Container, NodeSelector, Pod, ResourceFieldSelector } from '../../../api/types/core-v1.ts';
 
 export interface NodeFacts {
   readonly name: string;
   readonly ips: readonly string[];
   readonly allocatable: Readonly<Record<string, string>>;
+  readonly matches?: (selector: NodeSelector) => Promise<boolean>;
 }
 
 const mapLines = (map: Record<string, string> | undefined): string =>

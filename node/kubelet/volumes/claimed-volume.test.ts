@@ -39,11 +39,12 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     volume('local', { local: { path: folder } }, { 'pv.beta.kubernetes.io/gid': '1234' }),
     volume('link', { local: { path: join(folder, 'link') } }),
     volume('gone', { local: { path: join(folder, 'none') } }),
+    volume('far', { local: { path: folder }, nodeAffinity: { required: { nodeSelectorTerms: [] } } }),
     volume('csi', { csi: { driver: 'x', volumeHandle: 'y' } }),
     { ...volume('stolen', {}), spec: { claimRef: { namespace: 'ns', name: 'other', uid: 'other' } } },
   ];
   const claims = [
-    ...['new', 'local', 'link', 'gone', 'csi', 'stolen'].map((name) => claim(name)),
+    ...['new', 'local', 'link', 'gone', 'far', 'csi', 'stolen'].map((name) => claim(name)),
     claim('waits', {} as never),
   ];
   const sources = {
@@ -58,6 +59,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     note: () => {},
     warn: () => {},
     groups: new Set<number>(),
+    node: { matches: async () => false },
   };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
   t.equal((await stat(made)).mode & 0o777, 0o777, 'the folder is writable by any user');
@@ -76,6 +78,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     ['none', /"none" not found/],
     ['waits', /"waits" is not bound/],
     ['gone', /is not a directory/],
+    ['far', /NodeAffinity check failed for volume "of-far"/],
     ['csi', /only hostPath, local and CSI volumes/],
     ['stolen', /bound to another claim/],
   ];

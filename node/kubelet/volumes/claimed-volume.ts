@@ -9,6 +9,7 @@ import { hostPathOf, type HostPathPlace } from './host-path.ts';
 import { mountDevice } from './local-device.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { fileAsDevice } from './loop-device.ts';
+import type { NodeFacts } from '../sources/field-ref.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import { applyFsGroup } from './volume-ownership.ts';
@@ -24,6 +25,7 @@ export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) 
 export interface MountPlace extends HostPathPlace {
   /** the pod's mount point for the volume, if the volume is on a device */
   readonly folder: string;
+  readonly node?: Pick<NodeFacts, 'matches'>;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
   /** the supplemental groups of the pod's containers; `claimedPath` adds the GID from the volume's annotation */
@@ -112,6 +114,13 @@ export async function claimedPath(
     );
   }
   checkMode(pod, volumeName, volume.spec);
+  // the scheduler has not checked a pod that names its node, or that a restore has brought back
+  const required = volume.spec.nodeAffinity?.required;
+  if (required && (await place.node?.matches?.(required)) === false) {
+    throw new MissingSourceError(
+      `NodeAffinity check failed for volume "${volume.metadata?.name}": no matching NodeSelectorTerms`,
+    );
+  }
   const group = volume.metadata?.annotations?.[groupAnnotation] ?? '';
   if (/^\+?\d+$/.test(group)) place.groups?.add(Number(group));
   return pathOf(pod, volume, claim, place);
