@@ -13,7 +13,7 @@ import { loadAndShare } from './share-image.ts';
 
 const skip = process.platform !== 'linux' && 'needs Linux';
 
-void t.test('a machine that fetches archives out of order gets the same images and names', { skip }, async (t) => {
+void t.test('machines get the same images and names, in any order and through other machines', { skip }, async (t) => {
   const folder = temporaryFolder(t);
   const layoutAt = (name: string) => layoutOf({ ...parseClusterConfig('', 'c'), dataDir: join(folder, name) });
   const own = await ImageStore.open(join(folder, 'own'));
@@ -29,16 +29,18 @@ void t.test('a machine that fetches archives out of order gets the same images a
   await share('a', 'tool', ['']);
   await share('b', 'newer', ['app:dev']);
 
-  process.env['KUORUM_IMAGES'] = join(folder, 'fetched');
-  mkdirSync(linkFileOf(layoutAt('c').dataDir, ''), { recursive: true });
   const link = {
     call: async ({ key }: Machine) => archivesOf(layoutAt(key)),
     open: async ({ key }: Machine, { id }: { id: string }) =>
       createReadStream(linkFileOf(layoutAt(key).dataDir, `images/${id}.tar`)),
   };
-  const fetcher = new ImageFetcher({ link, layout: () => layoutAt('c') } as unknown as Host);
-  for (const key of ['b', 'a']) await fetcher.fetchFrom({ key } as Machine);
-  for (const store of [own, await ImageStore.open(join(folder, 'fetched'))]) {
+  const fetch = async (machine: string, from: readonly string[]): Promise<ImageStore> => {
+    process.env['KUORUM_IMAGES'] = join(folder, `images-${machine}`);
+    const fetcher = new ImageFetcher({ link, layout: () => layoutAt(machine) } as unknown as Host);
+    for (const key of from) await fetcher.fetchFrom({ key } as Machine);
+    return ImageStore.open(join(folder, `images-${machine}`));
+  };
+  for (const store of [own, await fetch('c', ['b', 'a']), await fetch('d', ['c'])]) {
     const images = await Promise.all(['app:dev', 'db:dev', 'tool:v1'].map((name) => store.resolve(name)));
     t.strictSame(
       images.map((image) => image?.config.Cmd?.[0]),

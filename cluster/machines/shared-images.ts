@@ -1,9 +1,9 @@
 /**
  * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once,
- * or when they next connect. For each image name, the last load wins.
+ * or when they next connect. They keep it too, so they can pass it on. For each image name, the last load wins.
  */
 import { once } from 'node:events';
-import { createReadStream, rmSync } from 'node:fs';
+import { createReadStream, createWriteStream, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { basename, join } from 'node:path';
@@ -48,7 +48,7 @@ const isArchives = list(
   1000,
 );
 const listMs = 30_000;
-const retryMs = 300_000;
+const askAgainMs = 300_000;
 const loadMs = 1_800_000;
 
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
@@ -82,8 +82,8 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
-/** Copies `file` into the folder. Also deletes the old copies that killed commands have left without a record. */
-async function keepArchive(layout: Layout, file: string, archive: Archive): Promise<void> {
+/** Lets `write` make the archive's file. Also deletes the files that killed processes have left without a record. */
+async function keepArchive(layout: Layout, archive: Archive, write: (file: string) => Promise<void>): Promise<void> {
   makeFolderSync(folderOf(layout), 0o700);
   for (const name of await abandonedIn(folderOf(layout), loadMs)) {
     const path = join(folderOf(layout), name);
@@ -92,7 +92,7 @@ async function keepArchive(layout: Layout, file: string, archive: Archive): Prom
   const copy = fileOf(layout, archive.id, 'tar');
   const record = fileOf(layout, archive.id, 'json');
   try {
-    await copyFile(file, copy);
+    await write(copy);
     syncToDisk(copy);
     noteLoaded(layout, archive);
     writeWholeSync(record, JSON.stringify(archive));
@@ -115,7 +115,7 @@ export async function shareArchive(
   // choose a time after all known loads of these names, even if this machine's clock is behind
   const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
   const archive = { id: newSecret(), names, alias, fileName: basename(file), atMs };
-  await keepArchive(layout, file, archive);
+  await keepArchive(layout, archive, (copy) => copyFile(file, copy));
   const answering = answeringMachines(layout);
   const tell = async (machine: Machine): Promise<string> => {
     if (!answering.includes(machine.key)) return `${machine.name} gets it when it next connects`;
@@ -137,7 +137,7 @@ export function sendArchive(layout: Layout, socket: Socket, id: unknown): void {
 }
 
 /** Unpacks an archive in a child process, so that this process's heartbeats to other machines are not delayed. */
-async function load(stream: Socket, { alias, fileName }: Archive, except: readonly string[]): Promise<void> {
+async function load(archive: string, { alias, fileName }: Archive, except: readonly string[]): Promise<void> {
   const options = JSON.stringify({ fileName, except } satisfies LoadOptions);
   const { file, flags } = ownProgram();
   const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias, options], {
@@ -145,8 +145,8 @@ async function load(stream: Socket, { alias, fileName }: Archive, except: readon
   });
   let stderrTail = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderrTail = (stderrTail + text).slice(-2000)));
-  pipeline(stream, child.stdin).catch(() => {}); // the child process reports a truncated archive
-  const [code] = await once(child, 'close').finally(() => stream.destroy());
+  pipeline(createReadStream(archive), child.stdin).catch(() => {}); // the child process reports a truncated archive
+  const [code] = await once(child, 'close');
   if (code !== 0)
     throw new Error(
       stderrTail
@@ -160,7 +160,7 @@ async function load(stream: Socket, { alias, fileName }: Archive, except: readon
 /** Fetches the archives of other machines, one after another. */
 export class ImageFetcher {
   readonly #host: Host;
-  /** when to ask each machine again, by its key. Infinity if we have all its archives */
+  /** when to ask each machine again, by its key */
   readonly #askAtMs = new Map<string, number>();
   #last: Promise<unknown> = Promise.resolve();
 
@@ -168,7 +168,7 @@ export class ImageFetcher {
     this.#host = host;
   }
 
-  /** Fetches the archives of each machine that has connected since we last asked it, and retries failed ones. */
+  /** Asks each machine when it connects, and then at intervals: it may have archives of machines that we cannot reach. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     const followOne = async (machine: Machine): Promise<void> => {
@@ -189,19 +189,21 @@ export class ImageFetcher {
     if (layout().nodes.length === 0) return;
     this.#askAtMs.delete(machine.key); // so that `follow` asks again if this call fails
     const archives = checked(isArchives, await link.call(machine, { service: 'images' }, listMs));
-    this.#askAtMs.set(machine.key, Infinity);
+    this.#askAtMs.set(machine.key, systemClock.monotonicMs() + askAgainMs);
     let fault: Error | undefined;
     for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
       const loaded = loadedAt(layout());
       if (archive.names.every((name) => (loaded.get(name) ?? 0) >= archive.atMs)) continue;
       // the archive may also contain older images of names that were loaded again since
       const newer = [...loaded].filter(([, atMs]) => atMs > archive.atMs).map(([name]) => name);
+      const names = archive.names.filter((name) => !newer.includes(name));
       try {
-        await load(await link.open(machine, { service: 'image', id: archive.id }), archive, newer);
-        noteLoaded(layout(), archive);
+        await keepArchive(layout(), { ...archive, names }, async (file) => {
+          await pipeline(await link.open(machine, { service: 'image', id: archive.id }), createWriteStream(file));
+          await load(file, archive, newer);
+        });
         fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {
-        this.#askAtMs.set(machine.key, systemClock.monotonicMs() + retryMs);
         fault = new Error(`${archive.names.join(', ')}: ${messageOf(error)}`);
       }
     }
