@@ -145,9 +145,7 @@ const lossStep = (claim: string): string => `lose the volume of ${claim}`;
 
 function printLostClaims(claims: readonly string[]): void {
   if (claims.length === 0) return;
-  print(
-    pc.yellow(`The volumes of ${claims.join(', ')} are gone. Delete these claims and their pods to get empty volumes`),
-  );
+  print(pc.yellow(`The volumes of ${claims.join(', ')} are gone. For an empty volume, delete its claim and pods`));
 }
 
 export async function remove(dataDir: string, name: string, { dryRun }: RemovalFlags): Promise<void> {

@@ -99,7 +99,7 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {
       print('Other machines treat this one as a member. `kuorum leave` takes it out of their cluster first');
     }
-    await confirm(`Delete the cluster ${config.name} with all its data in ${dataDir}?`, 'deleted');
+    await confirm(`Delete the cluster ${config.name} with all its data and volumes in ${dataDir}?`, 'deleted');
   }
   await deleteCluster(folder);
 }

@@ -110,7 +110,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   }
   if (existing?.config.machines !== undefined && existing.config.network.nodeCidr !== config.network.nodeCidr) {
     say(
-      'API servers reach only the nodes of machines with the same network.nodeCidr. Change it on all machines now, ' +
+      'API servers reach only the nodes of machines with the same network.nodeCidr. If theirs differs, change it now, ' +
         'because this command may wait for them',
     );
   }

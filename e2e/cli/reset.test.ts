@@ -30,7 +30,7 @@ void t.test('on a terminal, reset prompts for confirmation, and deletes only aft
   const refused = await answer('n\n');
   t.match(refused, {
     code: 1,
-    stdout: /Delete the cluster kuorum with all its data in .*\? \[y\/N\][^]*nothing was deleted/,
+    stdout: /Delete the cluster kuorum with all its data and volumes in .*\? \[y\/N\][^]*nothing was deleted/,
   });
   t.ok(existsSync(dataDir));
   t.match(await answer('y\n'), { code: 0, stdout: /Deleted kuorum and all its data/ });
