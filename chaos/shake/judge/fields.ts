@@ -16,13 +16,14 @@ const bookkeeping = [
   /^(apiVersion|kind)$/,
   /^metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields)$/,
   /^metadata\.annotations\.(kubectl\.kubernetes\.io\/last-applied|deployment\.kubernetes\.io\/|deprecated\.daemonset)/,
-  /^metadata\.labels\.pod-template-generation$/,
+  /[lL]abels\.(pod-template-generation|pod-template-hash|controller-revision-hash)$/,
   /^status\..+\.observedGeneration$/,
 ];
 const bookkeepingOf = lookupTable<RegExp>({
   Pod: /^status\.(?!phase|conditions$|conditions\[Ready\]($|\.status))|^status\.conditions\[(?!Ready\])/,
   Service: /^(spec\.clusterIPs|spec\.healthCheckNodePort|status)$|\.nodePort$/,
   Deployment: /^status\.conditions.*\.message$/,
+  StatefulSet: /^status\.(current|update)Revision$/,
   PersistentVolumeClaim: /^status\.(?!phase)|^metadata\.annotations\.(pv|volume(\.beta)?)\.kubernetes\.io\//,
   ControllerRevision: /^revision$/,
   CustomResourceDefinition: /^status$|\.schema$/,

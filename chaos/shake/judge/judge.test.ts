@@ -25,6 +25,15 @@ function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
 const secret = (password: string) => object('Secret', 'a', { data: { password } });
 const generated = (suffix: string) => object('Job', `job-${suffix}`, {}, { generateName: 'job-', uid: `u${suffix}` });
 const shop = (status: object) => object('Shop', 'a', { status });
+function replica(hash: string, hostname: string): KubeObject[] {
+  const labels = { 'pod-template-hash': hash };
+  const owner = { name: `web-${hash}`, uid: `u${hash}` };
+  const metadata = { generateName: `${owner.name}-`, labels, ownerReferences: [owner] };
+  return [
+    object('ReplicaSet', owner.name, {}, { ...owner, labels }),
+    object('Pod', `${owner.name}-x7k2p`, { spec: { hostname } }, metadata),
+  ];
+}
 const deletion: OperatorAction = { ...namedOf(secret('')), step: 1, what: 'deleted' };
 
 type Case = [first: KubeObject[], second: KubeObject[], got: KubeObject[], texts: string[], acts?: OperatorAction[]];
@@ -35,6 +44,19 @@ const cases: Record<string, Case> = {
     [secret('y')],
     [object('Secret', 'a')],
     ['Secret a has data.password absent instead of a secret value'],
+  ],
+  'a random value must not be empty': [
+    [secret('x')],
+    [secret('y')],
+    [secret('')],
+    ['Secret a has data.password "" instead of a secret value'],
+  ],
+  "the hash of a Deployment's template may differ": [replica('h1', 'x'), replica('h1', 'x'), replica('h2', 'x'), []],
+  'a pod of another template is reported with the field that differs': [
+    replica('h1', 'x'),
+    replica('h1', 'x'),
+    replica('h2', 'y'),
+    ['Pod web-* has spec.hostname "y" instead of "x"'],
   ],
   'a missing object is reported': [[secret('x')], [secret('x')], [], ['Secret a is never created']],
   'a reference to a generated name may differ': [

@@ -14,7 +14,7 @@ export interface Reference {
   readonly states: readonly (readonly State[])[];
   /**
    * the fields that differ between clean runs, keyed by `ID PATH`. 'value': every run has the field; 'presence': some
-   * runs lack it
+   * runs lack it, or leave it empty
    */
   readonly chance: ReadonlyMap<string, 'value' | 'presence'>;
   /** the creations, deletions and Secret changes of each clean run */
@@ -30,6 +30,8 @@ const uncomparedMax = 5;
 /** Returns a field's values in all objects with the same id. Objects share an id if their names are generated. */
 const valuesOf = (group: readonly Fields[], path: string): string[] =>
   group.flatMap((fields) => fields.get(path) ?? []).sort();
+const emptyText = '""';
+const filledCount = (values: readonly string[]): number => values.filter((value) => value !== emptyText).length;
 const pathsOf = (...groups: (readonly Fields[])[]): Set<string> =>
   new Set(groups.flat().flatMap((fields) => [...fields.keys()]));
 
@@ -41,7 +43,7 @@ function learnChance(chance: Map<string, 'value' | 'presence'>, first: State, ot
       const a = valuesOf(group, path);
       const b = valuesOf(otherGroup, path);
       const key = `${id} ${path}`;
-      if (a.length !== b.length) chance.set(key, 'presence');
+      if (a.length !== b.length || filledCount(a) !== filledCount(b)) chance.set(key, 'presence');
       else if (a.join() !== b.join() && !chance.has(key)) chance.set(key, 'value');
     }
   }
@@ -81,7 +83,7 @@ export function describeUncomparedFields({ chance }: Reference): string[] {
 
 function shown(id: string, path: string, values: readonly string[]): string {
   if (values.length === 0) return 'absent';
-  if (id.startsWith('Secret ') && path.startsWith('data.')) return 'a secret value';
+  if (filledCount(values) > 0 && id.startsWith('Secret ') && path.startsWith('data.')) return 'a secret value';
   const text = values.join(', ');
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
 }
@@ -98,7 +100,7 @@ function fieldDifferences(
     const is = valuesOf(got, path);
     const should = valuesOf(wanted, path);
     const chance = reference.chance.get(`${id} ${path}`);
-    const isEqual = chance === 'value' ? is.length === should.length : is.join() === should.join();
+    const isEqual = chance === 'value' ? filledCount(is) === filledCount(should) : is.join() === should.join();
     if (isEqual || chance === 'presence' || isIgnored(reference.ignored, id, path)) return [];
     const isStuck = path === 'metadata.deletionTimestamp' && is.length > should.length;
     const text = isStuck

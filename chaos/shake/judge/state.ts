@@ -47,16 +47,16 @@ export function kindOf(object: KubeObject): string {
 }
 
 export function namedOf(object: KubeObject): Named {
-  const { name = '', namespace = '', generateName } = object.metadata ?? {};
+  const { name = '', namespace = '', generateName, labels } = object.metadata ?? {};
   // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // mask timestamps in names: two parallel runs may get the same timestamp, and the name would then count as stable
-  return {
-    kind: kindOf(object),
-    namespace,
-    name: (isGenerated ? `${prefix}*` : name).replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*'),
-  };
+  const masked = (isGenerated ? `${prefix}*` : name)
+    // the hash of a Deployment's template also covers what is not compared, such as ignored fields
+    .replace(new RegExp(`-${RegExp.escape(labels?.['pod-template-hash'] ?? '/')}(-\\*)?$`), '-*')
+    // two parallel runs may get the same timestamp, and the name would then count as stable
+    .replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*');
+  return { kind: kindOf(object), namespace, name: masked };
 }
 
 export function nameIn({ stable, prefixes }: Naming, name: string): string {
