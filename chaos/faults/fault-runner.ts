@@ -103,7 +103,13 @@ export class FaultRunner {
       return typeof victims !== 'string';
     };
     if (!scenario.isRandom) await until(async () => this.#activeFaults.size === 0 || choose(), Infinity, signal);
-    await until(choose, scenario.isRandom && scheduled.entry.target === undefined ? 0 : recoveryMs, signal);
+    // note the reason at once, because the run may end during this wait
+    const chooseOrNote = async (): Promise<boolean> => {
+      if (await choose()) return true;
+      if (!signal.aborted) this.skipped.set(scheduled.entry, victims as string);
+      return false;
+    };
+    await until(chooseOrNote, scenario.isRandom && scheduled.entry.target === undefined ? 0 : recoveryMs, signal);
     return victims;
   }
 
