@@ -33,6 +33,9 @@ void t.test('the JUnit report begins with the cases that did not run, and includ
 void t.test('a run in which no fault was triggered has tested nothing', async (t) => {
   const notReached: ShakePlan = { ...passed, outcome: 'not reached' };
   t.match(summary(resultOf(notReached)), /\nNothing was tested: the operator did not make/);
+  t.match(junitReport(resultOf(notReached), 'kuorum'), /errors="1".*<error message="Nothing was tested/s);
+  t.match(junitReport(resultOf(passed), 'kuorum', true), /errors="1".*<error message="it was interrupted/s);
+  t.match(junitReport(resultOf(passed), 'kuorum'), /errors="0"/);
   t.match(summary(resultOf(notReached, notRun)), /\nNothing was tested/);
   t.match(summary(resultOf(notReached, passed)), /\nNo findings\.$/);
 });

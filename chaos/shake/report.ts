@@ -67,21 +67,32 @@ export function summary(result: ShakeResult): string {
     .join('\n');
 }
 
-/** Returns JUnit XML. Cases that did not run come first; a `notRun` property counts them. */
-export function junitReport(result: ShakeResult, program: string): string {
+/**
+ * Returns JUnit XML. Cases that did not run come first; a `notRun` property counts them. A run that was interrupted or
+ * has tested nothing counts as an error, so that CI is not green.
+ */
+export function junitReport(result: ShakeResult, program: string, isInterrupted = false): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));
-  const cases = ordered.map(({ id, text, outcome, durationMs: ms }) => {
+  const cases = ordered.map(({ id, text, outcome, unconfirmed, durationMs: ms }) => {
     const finding = findings.find((one) => one.plans.includes(id));
     const body = finding
       ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this case: ${finding.text}`, ...findingDetails(finding, program)].join('\n'))}</failure>`
       : outcome === 'passed'
         ? ''
-        : `<skipped message="${outcome}"/>`;
+        : `<skipped message="${xml(unconfirmed === undefined ? outcome : `seen once: ${unconfirmed}`)}"/>`;
     return `    <testcase classname="${id.split(':')[0]}" name="${xml(id)}" time="${ms / 1000}">${body}</testcase>`;
   });
+  const errors = (isInterrupted ? ['it was interrupted'] : hasTested(result) ? [] : [verdictText(result)]).map(
+    (text) => `    <testcase classname="shake" name="the run ends"><error message="${xml(text)}"/></testcase>`,
+  );
   const count = (pattern: RegExp): number => plans.filter(({ outcome }) => pattern.test(outcome)).length;
-  const counts = `tests="${plans.length}" failures="${count(/failed/)}" errors="0" skipped="${count(/^not/)}" time="${durationMs / 1000}"`;
+  const counts = `tests="${plans.length + errors.length}" failures="${count(/failed/)}" errors="${errors.length}" skipped="${count(/^not/)}" time="${durationMs / 1000}"`;
   const properties = `    <properties><property name="notRun" value="${notRun}"/></properties>`;
-  return junitFile('kuorum shake', counts, [properties, ...cases], [summary(result), ...warnings].join('\n'));
+  return junitFile(
+    'kuorum shake',
+    counts,
+    [properties, ...errors, ...cases],
+    [summary(result), ...warnings].join('\n'),
+  );
 }

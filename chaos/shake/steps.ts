@@ -159,6 +159,9 @@ export async function readScenario(folder: string, account: string | undefined, 
     const objects = (await readManifests([join(folder, name)], note)).map(({ object }) => object);
     for (const { spec } of ofKind<CustomResourceDefinition>(objects, /^CustomResourceDefinition$/))
       groups.add(spec.group);
+    const [meant] = /(?<![a-z])(delete|patch)(?![a-z])/i.exec(name) ?? [];
+    if (meant !== undefined && actionOf(name) === undefined)
+      note(`${name} is applied. To ${meant.toLowerCase()} its objects, name it like 03-${meant.toLowerCase()}.yaml`);
     files.push({ name, action: (actionOf(name) ?? 'apply') as Step['action'], objects });
   }
   for (const [index, { name, action, objects }] of files.entries()) {

@@ -72,13 +72,17 @@ async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: Ab
   }
 }
 
-function clearOutputs(
-  command: readonly string[],
-  { scenario }: ChaosSettings,
-  { report: dir, junit }: ChaosFlags,
-): void {
-  const manifests = scenario.setUp.flatMap((step) => ('apply' in step ? manifestFilesAt(step.apply) : []));
-  const inputs = [...(builtInScenarios.has(scenario.name) ? [] : [scenario.name]), ...manifests, ...command];
+function clearOutputs(command: readonly string[], flags: ChaosFlags, settings?: ChaosSettings): void {
+  const { report: dir, junit, scenario, dryRun } = flags;
+  if (dryRun) return;
+  const manifests = (settings?.scenario.setUp ?? []).flatMap((step) =>
+    'apply' in step ? manifestFilesAt(step.apply) : [],
+  );
+  const inputs = [
+    ...(scenario === undefined || builtInScenarios.has(scenario) ? [] : [scenario]),
+    ...manifests,
+    ...command,
+  ];
   if (junit !== undefined) checkWritableFile(junit, inputs);
   if (dir !== undefined) {
     checkWritableFolder(dir);
@@ -125,8 +129,12 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
     refuseFlags(flags, others, 'with --print');
     return print(scenarioText(scenarioNameOf(command, flags)).trimEnd());
   }
-  const settings = settingsOf(command, flags, progress);
-  if (!flags.dryRun) clearOutputs(command, settings, flags);
+  let settings: ChaosSettings | undefined;
+  try {
+    settings = settingsOf(command, flags, progress);
+  } finally {
+    clearOutputs(command, flags, settings);
+  }
   if (/\.ya?ml$/i.test(command[0] ?? ''))
     throw new UserError(`to run a scenario file, write --scenario ${shellQuote(command[0]!)}`);
   checkCommand(command);

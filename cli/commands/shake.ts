@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { dayMs, systemClock } from '../../base/clock.ts';
@@ -130,7 +130,9 @@ async function settingsOf(
 /** Resolves with the exit code. */
 async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: AbortSignal): Promise<number> {
   const { junit, json, recordings } = flags;
-  const inputs = [...stepFilesIn(flags.steps), flags.ignore ?? '', ...command];
+  const inputs = [...(existsSync(flags.steps) ? stepFilesIn(flags.steps) : []), flags.ignore ?? '', ...command];
+  if (junit !== undefined && json !== undefined && resolve(junit) === resolve(json))
+    throw new UserError('--junit and --json name the same file');
   for (const file of [junit, json].filter((each) => each !== undefined)) {
     checkWritableFile(file, inputs);
     removeOldResult(file);
@@ -147,8 +149,8 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   settings.note(`${counted(steps.length, 'step')}; the operator has ${rights}. First it runs without faults`);
   try {
     const result = await shake({ ...settings, signal, recordingOf });
-    say(summary(result));
-    if (junit !== undefined) writeFileSync(junit, junitReport(result, commandName()));
+    say(`${signal.aborted ? 'Interrupted. ' : ''}${summary(result)}`);
+    if (junit !== undefined) writeFileSync(junit, junitReport(result, commandName(), signal.aborted));
     if (json !== undefined) writeFileSync(json, `${JSON.stringify(result, null, 2)}\n`);
     if (result.findings.length > 0) return 1;
     return signal.aborted || !hasTested(result) ? couldNotRun : 0;
