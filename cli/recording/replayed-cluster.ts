@@ -92,9 +92,11 @@ export async function startReplayed({ folder, dataDir, about, port, revision }: 
   const socketPath = socketIn(layout.runDir, 'recorded');
   const tls = readPair(layout.pkiDir, 'apiserver');
   await serveRecordedNodes({ socketPath, folder, recordedAt: about.recordedAt, tls });
+  const noCertificates = {};
   const apiServer = {
     egress: new Egress({ cluster: { socketPath }, controlplane: { socketPath } }),
-    kubeletClient: {},
+    // one server plays all kubelets, so its certificate cannot name their recorded addresses
+    kubeletClient: { current: () => noCertificates },
     admission: { disable: ['ServiceAccount', 'MutatingAdmissionWebhook', 'ValidatingAdmissionWebhook'] },
   };
   mkdirSync(layout.logDir, { recursive: true });
