@@ -271,6 +271,7 @@ void t.test('plan names the changed settings that take effect only after a resta
   ]);
   t.strictSame(running.stopped, ['node-2']);
   t.strictSame(plan(wanted, stopped).notes, []);
+  t.match(plan({ config }, { ...stopped, outdated: ['front'] }).notes, [/another build.*`kuorum upgrade`$/]);
   t.end();
 });
 

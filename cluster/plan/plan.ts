@@ -115,7 +115,13 @@ function notesOn(observed: Observed, config: ClusterConfig, undrained: readonly 
   const unapplied = runningIn(observed).length === 0 ? [] : changed.filter((key) => !keysWithoutRestart.includes(key));
   const settings = `Running components keep their old settings (${unapplied.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``;
   const drain = `${nodesText(undrained)} will stop without a drain, because too few replicas are running`;
-  return [...(unapplied.length > 0 ? [settings] : []), ...(undrained.length > 0 ? [drain] : [])];
+  const upgrade =
+    'Running components use another build of Kuorum than this command. To replace them, run `kuorum upgrade`';
+  return [
+    ...(unapplied.length > 0 ? [settings] : []),
+    ...(observed.outdated.length > 0 ? [upgrade] : []),
+    ...(undrained.length > 0 ? [drain] : []),
+  ];
 }
 
 const removedNotes = (layout: Layout, observed: Observed, leaving: readonly string[]): string[] =>

@@ -9,6 +9,7 @@ import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts, takenText } from '../../processes/ports.ts';
 import { awaitedMachines } from '../../processes/other-machines.ts';
 import { ownComponents } from '../../processes/own-components.ts';
+import { ownBuild } from '../../../base/own-program.ts';
 import { buildOf, everyComponent, runningComponents, stateOf, stopReasonOf } from '../../processes/processes.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
@@ -136,12 +137,12 @@ function foreignControllers(layout: Layout, { leaders, stalled }: ClusterStatus)
   return [warning('controllers', text, 'Stop that program, or see docs/guides/standard-parts.md')];
 }
 
-/** Warns if the components run different builds, as after an interrupted upgrade. */
-function mixedBuilds(layout: Layout): Finding[] {
+/** Warns if components run another build than this command, as after `git pull` or an interrupted upgrade. */
+function otherBuilds(layout: Layout): Finding[] {
   const builds = new Set(runningComponents(layout).map((name) => buildOf(layout, name)));
-  return builds.size > 1
-    ? [warning('processes', 'the components run different builds of Kuorum', 'kuorum upgrade')]
-    : [];
+  if (builds.size > 1) return [warning('processes', 'the components run different builds of Kuorum', 'kuorum upgrade')];
+  if (builds.size === 0 || builds.has(ownBuild())) return [];
+  return [warning('processes', 'the components run another build of Kuorum than this command', 'kuorum upgrade')];
 }
 
 function findingsOf({ name, state, problems, damage }: ReplicaStatus): Finding[] {
@@ -180,7 +181,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     const { replicas } = status;
     for (const { name, why, repair } of await stalledLoops(layout, status))
       findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
-    findings.push(...mixedBuilds(layout), ...foreignControllers(layout, status), ...outageOf(layout, replicas));
+    findings.push(...otherBuilds(layout), ...foreignControllers(layout, status), ...outageOf(layout, replicas));
     for (const { name } of status.nodes.filter(({ state, ready }) => state === 'running' && ready === 'False'))
       findings.push(warning('processes', `${name} is not ready`, 'kuorum why'));
     for (const { text, advice } of alarmsIn(replicas.flatMap(({ problems }) => problems)))
