@@ -1,4 +1,4 @@
-import { closeSync, existsSync, rmSync, mkdirSync, statSync } from 'node:fs';
+import { closeSync, existsSync, rmSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { searchPath } from '../../base/system/programs.ts';
@@ -12,6 +12,7 @@ import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { kubeletFolderVariable } from '../../node/runtime/on-machine.ts';
 import { UserError, throwUserError } from '../../base/user-error.ts';
 import { linkedMtu, vxlanMtu } from '../state/config/machine-table.ts';
+import { namesIn } from '../state/folders/folder-content.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
 import { everyPlace, routerName, type Layout, type NodePlace } from '../state/layout/layout.ts';
 import { programFolders } from '../../base/own-program.ts';
@@ -136,6 +137,15 @@ function hasLostFiles(initPid: number | undefined): boolean {
   }
 }
 
+/** Moves the volumes that version 0.1.0 kept in a node's own folder. Real containers see only the shared folder. */
+function shareOldVolumes({ volumesDir }: Layout, { dir }: NodePlace): void {
+  for (const name of namesIn(join(dir, 'volumes'))) {
+    if (!name.startsWith('pvc-') || existsSync(join(volumesDir, name))) continue;
+    mkdirSync(volumesDir, { recursive: true });
+    renameSync(join(dir, 'volumes', name), join(volumesDir, name));
+  }
+}
+
 const startsInProgress = new Set<Promise<void>>();
 
 /** Waits for the starts that this process has begun. Until then, a stop would miss the processes that they create. */
@@ -159,6 +169,7 @@ async function launch(layout: Layout, component: string): Promise<void> {
   closeSync(log);
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });
   const { name, dir, addresses, podCidr } = node;
+  shareOldVolumes(layout, node);
   const namespaces = namespacesOf(layout);
   const former = namespaces.initOf(name);
   if (hasLostFiles(former.pid)) await former.kill();

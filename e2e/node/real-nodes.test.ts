@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import { chmod, chown, mkdtemp, rm } from 'node:fs/promises';
+import { chmod, chown, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -15,7 +15,7 @@ import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
-import { skipUnlessInstalled } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePortBlock } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -41,7 +41,7 @@ function ordinaryUser(): User | undefined {
 const image = 'kuorum.test/busybox:1';
 /** A container script. It creates a file that other users cannot delete, and runs a process with unique arguments. */
 const program = (seconds: number): string =>
-  `mkdir /v/own; chmod 700 /v/own; touch /v/own/file; trap 'exit 0' TERM; sleep ${seconds} & wait`;
+  `echo started; mkdir /v/own; chmod 700 /v/own; touch /v/own/file; trap 'exit 0' TERM; sleep ${seconds} & wait`;
 
 const podWith = (seconds: number): Pod => ({
   metadata: { name: 'app' },
@@ -115,6 +115,13 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await eventually('its program runs', () => one() !== undefined);
   const { pid } = one()!;
 
+  const kubectl = findPeer('kubectl');
+  await t.test('a replay has its log', { skip: kubectl === undefined && 'needs kubectl' }, async (t) => {
+    const recording = join(folder, 'recording.tgz');
+    await kuorum('record', recording, ...at);
+    t.match(await kuorum('replay', recording, '--', kubectl!, 'logs', 'app'), /^started$/m);
+  });
+
   await kuorum('pause', 'node-1', ...at);
   t.equal(one()?.state, 'T', 'pausing a node also pauses its containers');
   await kuorum('resume', 'node-1', ...at);
@@ -126,7 +133,11 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     /^kubelet of node-1 killed[^]*`kuorum start node-1`/,
   );
   t.match(one(), { pid, state: /^[RS]$/ }, 'containers outlive the kubelet, and its pause');
+  await mkdir(join(dataDir, 'node-1/volumes/pvc-1'), { recursive: true });
+  if (user !== undefined)
+    for (const path of ['', 'pvc-1']) await chown(join(dataDir, 'node-1/volumes', path), user.uid, user.gid);
   await kuorum('start', 'node-1', ...at);
+  t.ok(existsSync(join(dataDir, 'node-volumes/pvc-1')), 'a volume of version 0.1.0 moves to where containers see it');
   t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), '`kuorum start` waits for the kubelet');
   t.equal(one()?.pid, pid, 'the restarted kubelet adopts the running containers');
   t.equal((await container())?.restartCount, 0);

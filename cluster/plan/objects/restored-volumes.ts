@@ -20,12 +20,12 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { findState } from '../../state/layout/state.ts';
 import { untilAnswered } from './first-objects.ts';
 
-/** Returns the volumes of the default StorageClass whose last known path is outside the cluster's folder. */
-async function volumesElsewhere(client: KubeClient, { dataDir }: Layout): Promise<PersistentVolume[]> {
+/** Returns the volumes of the default StorageClass whose last known path is outside the cluster's folder of volumes. */
+async function volumesElsewhere(client: KubeClient, { volumesDir }: Layout): Promise<PersistentVolume[]> {
   const { items } = await client.resource(persistentVolumes).list();
   return items
     .filter(({ metadata }) => metadata?.annotations?.[provisionedBy] === localProvisioner)
-    .filter((volume) => !lastPathOf(volume).startsWith(`${dataDir}/`));
+    .filter((volume) => !lastPathOf(volume).startsWith(`${volumesDir}/`));
 }
 
 function isRunning(dataDir: string): boolean {
@@ -52,7 +52,7 @@ export async function copyRestoredVolumes(
     const from = lastPathOf(volume);
     // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
     const [, source] = /^(.*)\/(?:node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.exec(from) ?? [];
-    if (source === undefined || basename(from) !== name) continue;
+    if (source === undefined || source === layout.dataDir || basename(from) !== name) continue;
     const to = join(layout.volumesDir, name);
     if (!existsSync(from)) continue;
     if (existsSync(to)) say(`Volume ${name} uses its files in this cluster, not those in ${from}`);
