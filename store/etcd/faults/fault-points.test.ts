@@ -13,6 +13,7 @@ void t.test('fault point expressions ("terms") are parsed as gofail parses them'
     'panic("why")': [{ ...always, action: 'panic' }],
     'sleep(500)': [{ ...always, action: 'sleep', sleepMs: 500 }],
     'sleep("1.5s")': [{ ...always, action: 'sleep', sleepMs: 1500 }],
+    'sleep("1m30s")': [{ ...always, action: 'sleep', sleepMs: 90_000 }],
     '5%sleep("500ms")': [{ ...always, action: 'sleep', sleepMs: 500, chance: 0.05 }],
     '2*off->1*panic': [
       { ...always, action: 'off', count: 2 },

@@ -1,3 +1,5 @@
+import { goDurationMs } from '../../../base/time/go-duration.ts';
+
 /**
  * An action at a fault point, in the language of etcd's gofail:
  *
@@ -21,12 +23,11 @@ export interface FaultTerm {
 }
 
 const termPattern = /^(?:(\d+(?:\.\d+)?)%)?(?:(\d+)\*)?(off|panic|sleep|return|error)(?:\((.*)\))?$/;
-const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1000, m: 60_000 };
 
 function sleepMsOf(argument: string, text: string): number {
-  const [, amount, unit = 'ms'] = /^"?(\d+(?:\.\d+)?)(us|ms|s|m)?"?$/.exec(argument) ?? [];
-  if (amount === undefined) throw new SyntaxError(`${text}: sleep needs milliseconds, or a duration such as "500ms"`);
-  return Number(amount) * (unitsMs[unit] ?? 1);
+  const ms = goDurationMs(argument.replace(/^"|"$/g, '').replace(/^[\d.]+$/, '$&ms'));
+  if (ms === undefined) throw new SyntaxError(`${text}: sleep needs milliseconds, or a duration such as "500ms"`);
+  return ms;
 }
 
 function codeOf(argument: string, text: string): string {
