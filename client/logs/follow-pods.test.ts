@@ -45,7 +45,7 @@ class Node {
     this.runs.at(-1)!.lines.push({ atMs: this.#nowMs, text: `${this.runs.length}.${this.texts.length}` });
   }
 
-  open(path: string, signal: AbortSignal | undefined): AsyncIterable<Buffer> {
+  open(path: string, signal: AbortSignal): AsyncIterable<Buffer> {
     const query = new URLSearchParams(path.split('?')[1]);
     if (this.isDown) throw new ApiError(0, '', 'connection refused');
     const run = this.runs.at(query.has('previous') ? -2 : -1);
@@ -54,8 +54,8 @@ class Node {
     return this.#send(run, sinceMs, query.has('follow'), this.breaks, signal);
   }
 
-  async *#send(run: Run, sinceMs: number, follow: boolean, breaks: number, signal: AbortSignal | undefined) {
-    for (let sent = 0; !signal?.aborted;) {
+  async *#send(run: Run, sinceMs: number, follow: boolean, breaks: number, signal: AbortSignal) {
+    for (let sent = 0; !signal.aborted;) {
       if (this.breaks !== breaks) throw new ApiError(0, '', 'connection reset');
       const line = run.lines[sent];
       if (line === undefined && (run.hasEnded || !follow)) return;
@@ -74,9 +74,11 @@ async function follow(seed: number): Promise<[string[], string[]]> {
   const node = new Node();
   const printed: string[] = [];
   const report = (): void => void server.store.patch(pods, 'default', 'a', node.pod, '');
-  let stepsLeft = 60;
+  let steps = 0;
+  const isOver = (): boolean => steps >= 60;
   const step = (): void => {
-    if (stepsLeft-- <= 0) return;
+    if (isOver()) return;
+    steps++;
     const choice = random.below(10);
     const run = node.runs.at(-1)!;
     // a node keeps two runs of a container, so nobody could read the lines of a third
@@ -93,7 +95,7 @@ async function follow(seed: number): Promise<[string[], string[]]> {
   const stream = async (path: string, signal?: AbortSignal) => {
     if (requests++ === 0) started.resolve();
     else for (let i = random.below(4); i > 0; i--) step();
-    return node.open(path, signal);
+    return node.open(path, signal!);
   };
   await client.resource(pods).create(node.pod);
   const abort = new AbortController();
@@ -102,7 +104,7 @@ async function follow(seed: number): Promise<[string[], string[]]> {
     for await (const lines of podLogs(options)) printed.push(...lines.map(({ text }) => text));
   })();
   await started.promise;
-  for (; stepsLeft > 0; await sleep(random.below(3))) step();
+  for (; !isOver(); await sleep(random.below(3))) step();
   node.isDown = false;
   report();
   const hasAll = (): boolean => node.texts.every((text) => printed.includes(text));

@@ -168,7 +168,7 @@ export class ImageFetcher {
     this.#host = host;
   }
 
-  /** Asks each machine when it connects, and then at intervals: it may have archives of machines that we cannot reach. */
+  /** Asks each machine when it connects, and then at intervals, because it may get archives from other machines. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     const followOne = async (machine: Machine): Promise<void> => {
