@@ -50,6 +50,8 @@ export interface InformerEnvironment extends ListWatchEnvironment {
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;
+  /** called when lists and watches have failed for a minute. By default, that is a warning in `log` */
+  readonly onOutage?: (error: unknown) => void;
 }
 
 const idOf = (ref: ResourceRef, options: InformerFilter & ResourceOptions): string =>
@@ -139,6 +141,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   readonly #options: InformerOptions<T>;
   readonly #log: Log;
   readonly #isServed: InformerEnvironment['isServed'];
+  readonly #onOutage: (error: unknown) => void;
   readonly #cache = new ObjectCache<T>();
   readonly #handlers: InformerHandlers<T>[] = [];
   readonly #abort = new AbortController();
@@ -154,6 +157,9 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     this.#options = options;
     this.#log = (environment.log ?? silentLog).child({ informer: resource.ref.resource });
     this.#isServed = environment.isServed;
+    this.#onOutage =
+      environment.onOutage ??
+      ((error) => this.#log.warn({ error: messageOf(error) }, 'list or watch keeps failing; retrying'));
     const { namespace, labelSelector, fieldSelector } = options;
     const filter = { namespace, labelSelector, fieldSelector, omitManagedFields: true };
     this.#listWatch = new ListWatch(resource, filter, this.#follower(), environment);
@@ -226,8 +232,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
       return unknownResourceMs;
     }
     const isPersistent = this.#listWatch.failingMs >= quietFailureMsMax;
-    if (isPersistent && !this.#hasWarned)
-      this.#log.warn({ error: messageOf(error) }, 'list or watch keeps failing; retrying');
+    if (isPersistent && !this.#hasWarned) this.#onOutage(error);
     this.#hasWarned = isPersistent;
     this.#log.debug(
       { error: messageOf(error) },

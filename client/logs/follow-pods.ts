@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { linkedAbort } from '../../base/abort.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { isNotFound } from '../api-errors.ts';
+import { isNotFound, messageOf } from '../api-errors.ts';
 import { ResourceInformer } from '../informer.ts';
 import { pods } from '../resources.ts';
 import { openLog, Position, secondsSince } from './container-log.ts';
@@ -157,7 +157,9 @@ export async function* followPods(
   const { includes = () => true, ...filter } = scope;
   const follower = new Follower(options, problems, beganMs);
   for (const [source, position] of positions) follower.resume(source, position);
-  const informer = new ResourceInformer<Pod>(client.resource(pods), filter, clock && { clock });
+  const onOutage = (error: unknown): void =>
+    options.onProblem?.(`cannot watch for new pods (${messageOf(error)}); retrying`);
+  const informer = new ResourceInformer<Pod>(client.resource(pods), filter, { clock, onOutage });
   const look = (pod: Pod): void => {
     if (includes(pod)) follower.look(pod);
   };

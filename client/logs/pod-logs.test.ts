@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { systemClock } from '../../base/clock.ts';
 import { createKubeClient } from '../kube-client.ts';
 import { pods } from '../resources.ts';
 import { FakeApiServer } from '../testing/fake-api-server.ts';
@@ -135,6 +136,21 @@ void t.test('podLogs reports an error once while its retries fail in the same wa
     if (lines.at(-1)?.text === 'last') abort.abort();
   }
   t.strictSame(problems, ['down', 'down'], 'once for each outage');
+});
+
+void t.test('podLogs reports an outage while it waits for pods', async (t) => {
+  const server = new FakeApiServer([pods]);
+  const client = await startClient(t, server);
+  const abort = new AbortController();
+  const problems: string[] = [];
+  const onProblem = (message: string): void => {
+    problems.push(message);
+    abort.abort();
+  };
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() * 1000 };
+  const onWaiting = (): void => void server.close();
+  await podLogs({ client, scope: {}, follow: true, signal: abort.signal, clock, onProblem, onWaiting }).next();
+  t.match(problems, [/^cannot watch for new pods/]);
 });
 
 void t.test('if listing nodes is forbidden, podLogs fails only when asked for the logs of deleted pods', async (t) => {
