@@ -1,3 +1,4 @@
+import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 import { mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { newestOf, unknownEnd, type ObservedPod } from './observed-pod.ts';
@@ -11,14 +12,16 @@ export function finalStatusOfLost(
   container: Container,
 ): ContainerStatus | undefined {
   if (newestOf(observed, container.name) !== undefined) return undefined;
-  const hasName = ({ name }: ContainerStatus): boolean => name === container.name;
-  const ephemeral = status?.ephemeralContainerStatuses?.find(hasName);
+  // a simulated run has done no work, so the container runs again when its pod turns real
+  const hasRun = ({ name, containerID }: ContainerStatus): boolean =>
+    name === container.name && !containerID?.startsWith(`${simulatedRuntimeName}://`);
+  const ephemeral = status?.ephemeralContainerStatuses?.find(hasRun);
   if (ephemeral?.state?.running) {
     const terminated = { ...unknownEnd, ...ephemeral.state.running };
     return { ...ephemeral, state: { terminated } };
   }
   if (ephemeral?.state?.terminated) return ephemeral;
-  const main = status?.containerStatuses?.find(hasName);
+  const main = status?.containerStatuses?.find(hasRun);
   const exitCode = main?.state?.terminated?.exitCode;
   if (exitCode === undefined || restartsOnExit(container, spec, exitCode)) return undefined;
   return mayRestartAllContainers(spec) ? undefined : main;

@@ -182,6 +182,7 @@ export function isInitialized(input: StatusInput): boolean {
   const sandbox = observed.sandboxes[0];
   const round = currentRound(pod, observed);
   if (pod.spec?.containers.some(({ name }) => newestOfRound(observed, round, name, sandbox?.id))) return true;
+  if (pod.spec?.containers.every((container) => finalStatusOfLost(input, container))) return true;
   const last = pod.spec?.initContainers?.at(-1);
   if (last === undefined) return true;
   const found = newestOfRound(observed, round, last.name, sandbox?.id);

@@ -88,6 +88,7 @@ function live(random: Random): string | undefined {
     if (broken) return broken;
     const next = ending || isFinal(status) ? undefined : plan(input);
     const [action] = (next && !next.isOver ? next : planEnd(input, 0, false)).actions;
+    if (next?.isOver && action === undefined) return 'a pod with nothing left to do has a final phase';
     const debugged = status.ephemeralContainerStatuses?.find(({ state }) => !state?.waiting);
     if (action?.type === 'start-container' && action.container.name === debugged?.name)
       return 'an ephemeral container runs once';
@@ -107,7 +108,7 @@ function live(random: Random): string | undefined {
 
 void t.test('the statuses of random pods keep the rules that controllers rely on', async (t) => {
   const seedsByBrokenRule: Record<string, number> = {};
-  for (let seed = 0; seed < 500; seed++) {
+  for (let seed = 0; seed < 2000; seed++) {
     const broken = live(seededRandom(seed));
     if (broken) seedsByBrokenRule[broken] ??= seed;
   }
