@@ -1,4 +1,4 @@
-import { rfc3339, systemClock } from '../../base/clock.ts';
+import { rfc3339 } from '../../base/clock.ts';
 import type { KubeClient } from '../types.ts';
 import { readLines } from './read-lines.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
@@ -7,8 +7,6 @@ const sameTimeTextsMax = 1000;
 
 /** Remembers which lines of a log have been read, so that reading can continue on a new connection. */
 export class Position {
-  /** when the log was first opened, by the monotonic clock */
-  openedAtMs: number | undefined;
   #lastMs = -Infinity;
   /** the first texts at `#lastMs`. A count would not do, because two runs of a container can share that time */
   #lastTexts: string[] = [];
@@ -57,6 +55,7 @@ export class Position {
 export interface ContainerLogRequest {
   readonly client: KubeClient;
   readonly source: LogSource;
+  /** applies only while `position` is at the start */
   readonly range: LogRange;
   readonly position: Position;
   readonly follow: boolean;
@@ -65,18 +64,12 @@ export interface ContainerLogRequest {
   readonly signal: AbortSignal;
 }
 
-/** The seconds since a monotonic time, rounded up. */
-export const secondsSince = (ms: number): number => Math.floor((systemClock.monotonicMs() - ms) / 1000) + 1;
-
 function pathOf({ source, range, position, follow, previous }: ContainerLogRequest): string {
   const query = new URLSearchParams({ container: source.container, timestamps: 'true' });
   if (follow) query.set('follow', 'true');
   if (previous) query.set('previous', 'true');
   if (!position.isAtStart) query.set('sinceTime', position.sinceTime);
-  else if (range.tailLines === 0 && position.openedAtMs !== undefined) {
-    // a second `tailLines=0` would skip the lines that were written between the two connections
-    query.set('sinceSeconds', `${secondsSince(position.openedAtMs)}`);
-  } else {
+  else {
     if (range.tailLines !== undefined) query.set('tailLines', `${range.tailLines}`);
     if (range.sinceSeconds !== undefined) query.set('sinceSeconds', `${range.sinceSeconds}`);
   }
@@ -98,11 +91,9 @@ async function* unreadLines(
 
 /** Opens a container's log at `position`. Reading the result advances the position. Throws an ApiError. */
 export async function openLog(request: ContainerLogRequest): Promise<AsyncGenerator<LogLine[], void, void>> {
-  const { client, position, signal } = request;
+  const { client, signal } = request;
   if (client.stream === undefined) throw new Error('this client cannot read logs');
-  const chunks = await client.stream(pathOf(request), signal);
-  position.openedAtMs ??= systemClock.monotonicMs();
-  return unreadLines(chunks, request);
+  return unreadLines(await client.stream(pathOf(request), signal), request);
 }
 
 /** Like `openLog`, but sends the request when the first lines are read. */

@@ -4,7 +4,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { isNotFound, messageOf } from '../api-errors.ts';
 import { ResourceInformer } from '../informer.ts';
 import { pods } from '../resources.ts';
-import { openLog, Position, secondsSince } from './container-log.ts';
+import { openLog, Position } from './container-log.ts';
 import { LiveOrder } from './live-order.ts';
 import { isRefusal, type LogProblems } from './log-problems.ts';
 import { sourcesMaxDefault, type PodLogsOptions } from './pod-logs-options.ts';
@@ -22,7 +22,8 @@ interface Container {
   /** its newest run, by the pod's status */
   source: LogSource;
   readonly position: Position;
-  readonly range: LogRange;
+  /** the lines to read while `position` is at the start. Undefined for those since the command's start */
+  range: LogRange | undefined;
   state: 'idle' | 'reading' | 'deleted';
 }
 
@@ -46,9 +47,12 @@ class Follower {
 
   /** Continues a log whose earlier lines were read up to `position`. */
   resume(source: LogSource, position: Position): void {
-    const container: Container = { source, position, range: this.#options.range ?? {}, state: 'idle' };
+    const { range = {} } = this.#options;
+    const hasFailed = this.#problems.has(source);
+    const isUnread = hasFailed || (range.tailLines === 0 && source.isRunning);
+    const container: Container = { source, position, range: isUnread ? range : undefined, state: 'idle' };
     this.#containers.set(keyOf(source), container);
-    if (source.isRunning || this.#problems.has(source)) this.#start(container);
+    if (source.isRunning || hasFailed) this.#start(container);
   }
 
   look(pod: Pod): void {
@@ -121,24 +125,30 @@ class Follower {
   }
 
   /** Reads the rest of the previous run, and then the newest run until its stream ends. */
-  async #readNewLines({ source, position, range }: Container, onOpen: () => void): Promise<void> {
+  async #readNewLines(container: Container, onOpen: () => void): Promise<void> {
+    const { source, position, range } = container;
     const { controller, unlink } = linkedAbort([this.#options.signal]);
     const request = { client: this.#options.client, source, position, signal: controller.signal };
     try {
       // open the newest run first: a restart between the two requests then repeats a run, instead of skipping one
-      const newest = await openLog({ ...request, range, follow: true });
-      const sinceBegin = { sinceSeconds: secondsSince(this.#beganMs) };
+      const newest = await openLog({ ...request, range: range ?? this.#sinceStart(), follow: true });
       try {
-        await this.#passOn(await openLog({ ...request, range: sinceBegin, follow: false, previous: true }));
+        await this.#passOn(await openLog({ ...request, range: this.#sinceStart(), follow: false, previous: true }));
       } catch (error) {
         if (!isRefusal(error)) throw error; // otherwise there is no previous run, or its log is gone
       }
       onOpen();
       await this.#passOn(newest);
     } finally {
+      // a second `tailLines=0` would skip the lines that were written between the two connections
+      if (range?.tailLines === 0) container.range = undefined;
       controller.abort();
       unlink();
     }
+  }
+
+  #sinceStart(): LogRange {
+    return { sinceSeconds: Math.floor((systemClock.monotonicMs() - this.#beganMs) / 1000) + 1 };
   }
 
   async #passOn(log: AsyncIterable<LogLine[]>): Promise<void> {

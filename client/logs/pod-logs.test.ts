@@ -99,6 +99,24 @@ void t.test(
   },
 );
 
+void t.test(
+  'following only new lines shows the whole next run of a container that waits for its restart',
+  async (t) => {
+    const server = new FakeApiServer([pods]);
+    const client = await startClient(t, server);
+    const waiting = pod('a', 'a1');
+    waiting.status!.containerStatuses![0]!.state = { terminated: { exitCode: 1, containerID: 'a1' } };
+    await client.resource(pods).create(waiting);
+    const requests: string[] = [];
+    const abort = new AbortController();
+    const onSource = (): void => void server.store.patch(pods, 'default', 'a', pod('a', 'a2'), '');
+    const logs = withLogs(client, { a: [`${line(1, 'panic')}…`] }, requests);
+    const options = { client: logs, scope: {}, follow: true, range: { tailLines: 0 }, signal: abort.signal, onSource };
+    for await (const _ of podLogs(options)) abort.abort();
+    t.match(requests, [/&sinceSeconds=\d+$/]);
+  },
+);
+
 void t.test('podLogs stops following a pod that was deleted while its earlier lines were printed', async (t) => {
   const client = await startClient(t);
   await client.resource(pods).create(pod('a', 'a1'));
