@@ -2,7 +2,7 @@ import { createReadStream, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Host } from '../../cluster/machines/admission.ts';
-import { ImageFetcher, archivesOf } from '../../cluster/machines/shared-images.ts';
+import { ImageFetcher, archivesOf, forgetArchives } from '../../cluster/machines/shared-images.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { linkFileOf, type Machine } from '../../cluster/state/config/machine-table.ts';
 import { layoutOf } from '../../cluster/state/layout/layout.ts';
@@ -40,7 +40,13 @@ void t.test('machines get the same images and names, in any order and through ot
     for (const key of from) await fetcher.fetchFrom({ key } as Machine);
     return ImageStore.open(join(folder, `images-${machine}`));
   };
-  for (const store of [own, await fetch('c', ['b', 'a']), await fetch('d', ['c'])]) {
+  /** Machine e gets one archive twice: first without a name that c has removed. */
+  const inParts = async (): Promise<ImageStore> => {
+    forgetArchives(layoutAt('c'), ['app:dev']);
+    await fetch('e', ['c', 'a']);
+    return fetch('f', ['e', 'b']);
+  };
+  for (const store of [own, await fetch('c', ['b', 'a']), await fetch('d', ['c']), await inParts()]) {
     const images = await Promise.all(['app:dev', 'db:dev', 'tool:v1'].map((name) => store.resolve(name)));
     t.strictSame(
       images.map((image) => image?.config.Cmd?.[0]),

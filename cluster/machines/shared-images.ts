@@ -3,7 +3,7 @@
  * or when they next connect. They keep it too, so they can pass it on. For each image name, the last load wins.
  */
 import { once } from 'node:events';
-import { createReadStream, createWriteStream, rmSync } from 'node:fs';
+import { createReadStream, createWriteStream, renameSync, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { basename, join } from 'node:path';
@@ -82,22 +82,22 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
-/** Lets `write` make the archive's file. Also deletes the files that killed processes have left without a record. */
+/** Lets `write` make and sync the archive's file. Also deletes the files that killed processes have left. */
 async function keepArchive(layout: Layout, archive: Archive, write: (file: string) => Promise<void>): Promise<void> {
   makeFolderSync(folderOf(layout), 0o700);
   for (const name of await abandonedIn(folderOf(layout), loadMs)) {
     const path = join(folderOf(layout), name);
     if (isMissing(path.replace(/\.tar$/, '.json'))) rmSync(path, { force: true });
   }
-  const copy = fileOf(layout, archive.id, 'tar');
-  const record = fileOf(layout, archive.id, 'json');
+  // another name, because this machine may already serve the archive, with fewer of its image names
+  const part = fileOf(layout, newSecret(), 'tar');
   try {
-    await write(copy);
-    syncToDisk(copy);
+    await write(part);
     noteLoaded(layout, archive);
-    writeWholeSync(record, JSON.stringify(archive));
+    renameSync(part, fileOf(layout, archive.id, 'tar'));
+    writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify(archive));
   } finally {
-    if (isMissing(record)) rmSync(copy, { force: true });
+    rmSync(part, { force: true });
   }
 }
 
@@ -115,7 +115,7 @@ export async function shareArchive(
   // choose a time after all known loads of these names, even if this machine's clock is behind
   const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
   const archive = { id: newSecret(), names, alias, fileName: basename(file), atMs };
-  await keepArchive(layout, archive, (copy) => copyFile(file, copy));
+  await keepArchive(layout, archive, (copy) => copyFile(file, copy).then(() => syncToDisk(copy)));
   const answering = answeringMachines(layout);
   const tell = async (machine: Machine): Promise<string> => {
     if (!answering.includes(machine.key)) return `${machine.name} gets it when it next connects`;
@@ -199,7 +199,8 @@ export class ImageFetcher {
       const names = archive.names.filter((name) => !newer.includes(name));
       try {
         await keepArchive(layout(), { ...archive, names }, async (file) => {
-          await pipeline(await link.open(machine, { service: 'image', id: archive.id }), createWriteStream(file));
+          const stream = await link.open(machine, { service: 'image', id: archive.id });
+          await pipeline(stream, createWriteStream(file, { flush: true })).finally(() => stream.destroy());
           await load(file, archive, newer);
         });
         fault = undefined; // only the result of the newest archive matters to the caller
