@@ -89,7 +89,8 @@ function clearOutputs(command: readonly string[], flags: ChaosFlags, settings?: 
     for (const name of reportFiles) checkWritableFile(join(dir, name), inputs);
     removeReport(dir);
   }
-  if (junit !== undefined) removeOldResult(junit);
+  // without settings, the manifests are unknown, and the path could name one
+  if (junit !== undefined && (settings !== undefined || /\.xml$/i.test(junit))) removeOldResult(junit);
 }
 
 /** Resolves with the exit code. */

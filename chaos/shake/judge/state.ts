@@ -51,12 +51,12 @@ export function namedOf(object: KubeObject): Named {
   // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  const masked = (isGenerated ? `${prefix}*` : name)
-    // the hash of a Deployment's template also covers what is not compared, such as ignored fields
-    .replace(new RegExp(`-${RegExp.escape(labels?.['pod-template-hash'] ?? '/')}(-\\*)?$`), '-*')
-    // two parallel runs may get the same timestamp, and the name would then count as stable
-    .replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*');
-  return { kind: kindOf(object), namespace, name: masked };
+  // mask the hash of a Deployment's template, which also covers what is not compared, such as ignored fields
+  const hash = labels?.['pod-template-hash'];
+  const hashAt = hash === undefined ? -1 : (generateName ?? name).lastIndexOf(`-${hash}`);
+  const masked = hashAt > 0 ? `${(generateName ?? name).slice(0, hashAt)}-*` : isGenerated ? `${prefix}*` : name;
+  // mask timestamps in names: two parallel runs may get the same timestamp, and the name would then count as stable
+  return { kind: kindOf(object), namespace, name: masked.replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*') };
 }
 
 export function nameIn({ stable, prefixes }: Naming, name: string): string {
