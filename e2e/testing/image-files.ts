@@ -1,5 +1,6 @@
 /** Builds common layers for test images: a shell, and programs copied from this machine with their libraries. */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -27,7 +28,8 @@ export async function placeWithLibraries(root: string, name: string, path: strin
   // also pass /bin/sh, so that ldd lists the dynamic loader. Even a program without libraries may need the loader
   const { stdout } = await run('ldd', [program, '/bin/sh']);
   const libraries = [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, found = '']) => found);
-  for (const library of libraries) await copy(library, join(root, library));
+  // the loader needs its cache to find libraries outside the usual folders
+  for (const file of [...libraries, ...['/etc/ld.so.cache'].filter(existsSync)]) await copy(file, join(root, file));
   await copy(program, join(root, path));
 }
 
