@@ -3,6 +3,7 @@ import { systemClock } from '../base/clock.ts';
 import { nodes } from '../client/resources.ts';
 import type { KubeClient } from '../client/types.ts';
 import { adminClient } from '../cluster/cluster.ts';
+import { environmentFor } from '../cluster/files.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { Sampler } from './cluster/sampler.ts';
 import type { FaultRecord } from './faults/fault-record.ts';
@@ -53,7 +54,7 @@ export class Run {
     this.cluster = cluster;
     this.client = adminClient(layout, [layout.balancerUrl], 'kuorum-chaos');
     this.sampler = new Sampler(cluster, this.nowMs);
-    this.env = { ...env, KUBECONFIG: layout.kubeconfig };
+    this.env = { ...env, ...environmentFor(layout.kubeconfig) };
     this.progress = progress;
     this.signal = signal;
     this.#onEntry = onEntry;

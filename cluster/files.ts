@@ -46,6 +46,7 @@ export {
   type ClusterPlace,
   type FoundFolder,
   dataDirOf,
+  environmentFor,
   findFolder,
   folderOfKubeconfig,
 } from './state/project/find-folder.ts';

@@ -5,6 +5,7 @@ import { startError } from '../../base/system/check-command.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { GroupSignals } from '../../base/system/group-signals.ts';
 import { processGroupOf } from '../../base/system/process-table.ts';
+import { environmentFor } from '../../cluster/files.ts';
 
 /** A shell adds this to the number of the signal that ended a command. */
 const signalCode = 128;
@@ -36,7 +37,7 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
       });
     }
     // kubectl caches discovery by port, and an earlier cluster on this port may have had other CRDs
-    const env = { KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), ...process.env, KUBECONFIG: kubeconfig };
+    const env = { KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), ...process.env, ...environmentFor(kubeconfig) };
     const command = spawn(name, args, { stdio: 'inherit', env });
     command.once('error', (error) => reject(startError(name, error)));
     command.once('exit', (exitCode, signal) => {

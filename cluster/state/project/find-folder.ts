@@ -88,6 +88,12 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
   return undefined;
 }
 
+/**
+ * Returns the environment of a command that runs against a cluster, as in `kuorum run`. The `kuorum` commands that it
+ * calls must then prefer that cluster to the one of their folder.
+ */
+export const environmentFor = (kubeconfig: string) => ({ KUBECONFIG: kubeconfig, KUORUM_RUN_KUBECONFIG: kubeconfig });
+
 /** If $KUBECONFIG names a file inside a cluster's folder, returns that folder. */
 export function folderOfKubeconfig(): FoundFolder | undefined {
   const paths = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(existsSync);
@@ -129,6 +135,9 @@ function accessible(found: FoundFolder): FoundFolder {
 function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typeof folderOfFile): FoundFolder {
   if (dataDir !== undefined) return accessible({ folder: homePath(dataDir), isDefault: false });
   if (file !== undefined) return read(file, dirname(homePath(file)));
+  const isInRun = search === 'anywhere' && process.env['KUORUM_RUN_KUBECONFIG'] === (process.env['KUBECONFIG'] ?? '');
+  const ofRun = isInRun ? folderOfKubeconfig() : undefined;
+  if (ofRun !== undefined) return ofRun;
   const here = read(fileIn(resolve('.')), resolve('.'));
   if (search === 'here' || hasCluster(here.folder)) return here;
   const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
