@@ -83,6 +83,7 @@ async function replayIn(
   }
   const interrupted = untilAborted(abortOnEndSignals());
   const revision = await revisionOf(folder, at);
+  if (revision !== undefined) notice('--at applies to objects. Logs are those of the end of the recording');
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });
   const [name, ...args] = command;
   if (name !== undefined) process.exit((await runCommand(name, args, kubeconfig)).code);

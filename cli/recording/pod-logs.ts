@@ -3,16 +3,18 @@ import { allContainerStatuses } from '../../api/pods/containers.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
+import { deletedPodLogs } from '../../client/logs/deleted-pods.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { keyOf, type KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 import { unlessAborted } from '../../base/abort.ts';
 
 /** Limits on a recording's container logs. Unready pods get priority, and succeeded ones come last. */
 const podsMax = 200;
+const deletedPodsMax = 20;
 const containerBytesMax = 256 * 1024;
 /** With its timestamp, a line has at least 32 bytes, so more lines than this never fit. */
-const tailLines = String(containerBytesMax / 32);
+const tailLines = containerBytesMax / 32;
 const concurrency = 8;
 /** The timeout for reading a log, because a node that is gone never responds. */
 const timeoutMs = 5_000;
@@ -37,7 +39,12 @@ export function logsOf({ metadata, status }: Pod): WantedLog[] {
   const containers = allContainerStatuses({ status });
   return containers.filter(hasRun).flatMap(({ name: container, lastState }) =>
     (lastState?.terminated === undefined ? [false] : [false, true]).map((isPrevious) => {
-      const query = new URLSearchParams({ container, timestamps: 'true', previous: String(isPrevious), tailLines });
+      const query = new URLSearchParams({
+        container,
+        timestamps: 'true',
+        previous: String(isPrevious),
+        tailLines: String(tailLines),
+      });
       return {
         path: logPath(namespace, name, container, isPrevious),
         url: `${resourcePath(pods, namespace, name, 'log')}?${query.toString()}`,
@@ -63,14 +70,42 @@ export function lastPart(text: Buffer, bytesMax: number): Buffer {
   return part.subarray(part.indexOf(0x0a) + 1);
 }
 
-/** Reads the tails of all containers' logs. Those that cannot be read are left out. */
-export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
+/** Lists the deleted pods whose logs a recording has, in JSON. Older versions open only files named `.log`. */
+export const deletedPodsPath = 'logs/deleted-pods.log';
+
+/** Reads the logs of the pods that were deleted last, such as a failed Job's. Skips names that a newer pod has. */
+async function deletedLogs(client: KubeClient, existing: readonly Pod[]): Promise<RecordedFile[]> {
+  const signal = timeoutSignal(listTimeoutMs);
+  const all = await unlessAborted(deletedPodLogs(client, {}, { tailLines }, signal), timeoutSignal(timeoutMs));
+  const newestFirst = [...new Set(all.map(({ pod }) => pod))].sort((a, b) => b.deletedAt.localeCompare(a.deletedAt));
+  const byName = Map.groupBy([...existing, ...newestFirst], keyOf);
+  const items = newestFirst.filter((pod) => byName.get(keyOf(pod))![0] === pod).slice(0, deletedPodsMax);
+  const wanted = all.filter(({ pod }) => items.includes(pod));
+  const files = await pLimit(concurrency).map(wanted, async ({ source: { namespace, pod, container }, lines }) => {
+    let content: Buffer = Buffer.alloc(0);
+    for await (const batch of lines) {
+      const text = batch.map((line) => `${line.time} ${line.text}\n`).join('');
+      content = lastPart(Buffer.concat([content, Buffer.from(text)]), containerBytesMax);
+    }
+    return { path: logPath(namespace, pod, container, false), content };
+  });
+  return items.length === 0
+    ? []
+    : [{ path: deletedPodsPath, content: Buffer.from(JSON.stringify({ items })) }, ...files];
+}
+
+/** Reads the tails of all containers' logs. `unread` counts those that a node did not serve. */
+export async function podLogs(client: KubeClient): Promise<{ files: RecordedFile[]; unread: number }> {
   const { items } = await unlessAborted(client.resource(pods).list(), timeoutSignal(listTimeoutMs));
+  const deleted = deletedLogs(client, items).catch(() => []);
+  let unread = 0;
   const files = await pLimit(concurrency).map(wantedLogs(items), async ({ path, url }) => {
-    const text = await client.request<unknown>('GET', url, undefined, timeoutSignal(timeoutMs)).catch(() => undefined);
+    const text = await client
+      .request<unknown>('GET', url, undefined, timeoutSignal(timeoutMs))
+      .catch(() => void unread++);
     return typeof text !== 'string' || text === ''
       ? []
       : [{ path, content: lastPart(Buffer.from(text), containerBytesMax) }];
   });
-  return files.flat();
+  return { files: [...files.flat(), ...(await deleted)], unread };
 }

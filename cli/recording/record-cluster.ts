@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { readPart } from '../../base/files/read-part.ts';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
+import { notice } from '../../base/print.ts';
+import { counted } from '../../base/text/counted.ts';
 import { version } from '../../base/version.ts';
 import { withAdminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -56,8 +58,12 @@ export async function recordCluster(
   await withTemporaryFolder(join(tmpdir(), 'kuorum-recording-'), async (folder) => {
     const [store, logs] = await Promise.all([
       saveStore(layout, folder),
-      withAdminClient(layout, [balancerUrl], 'kuorum-record', podLogs).catch(() => []),
+      withAdminClient(layout, [balancerUrl], 'kuorum-record', podLogs).catch(() => undefined),
     ]);
+    if (logs?.unread !== 0)
+      notice(
+        `the recording lacks ${logs ? counted(logs.unread, 'log') : 'the logs'} of containers, which could not be read`,
+      );
     const nowMs = systemClock.nowMs();
     const about: RecordingMetadata = {
       format: 1,
@@ -68,7 +74,12 @@ export async function recordCluster(
       ...failure,
     };
     const first = { path: 'about.json', content: Buffer.from(`${JSON.stringify(about, null, 2)}\n`) };
-    const all = [first, { path: 'store.db', content: { file: store } }, ...componentLogs(layout), ...logs];
+    const all = [
+      first,
+      { path: 'store.db', content: { file: store } },
+      ...componentLogs(layout),
+      ...(logs?.files ?? []),
+    ];
     await writeRecording(file, all, nowMs);
   });
 }

@@ -3,9 +3,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { join } from 'node:path';
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
-import { logPath } from './pod-logs.ts';
+import type { DeletedPod } from '../../client/logs/deleted-pods.ts';
+import { deletedPodsPath, logPath } from './pod-logs.ts';
 
 export interface LogQuery {
   readonly timestamps: boolean;
@@ -50,12 +52,20 @@ function queryOf(query: URLSearchParams, recordedAt: string): LogQuery {
 
 const isName = (text: string): boolean => /^[a-z0-9][a-z0-9.-]*$/.test(text) && !text.includes('..');
 
-/** Handles requests for all kubelets of the recorded cluster. It serves only container logs. */
+/** Handles requests for all kubelets of the recorded cluster. It serves only logs, also those of deleted pods. */
 function answer(folder: string, recordedAt: string, request: IncomingMessage, response: ServerResponse): void {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'https://node');
-  const [, what, ...names] = pathname.split('/');
+  const [, what, ...given] = pathname.split('/');
+  const { items = [] } = (maybeReadJson(join(folder, deletedPodsPath)) ?? {}) as { items?: DeletedPod[] };
+  if (pathname === '/deletedPods') {
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ items }));
+    return;
+  }
+  const deleted =
+    what === 'deletedPods' ? items.find(({ metadata }) => metadata.uid === given[0])?.metadata : undefined;
+  const names = deleted ? [deleted.namespace ?? '', deleted.name ?? '', ...given.slice(1)] : given;
   const [namespace = '', pod = '', container = ''] = names;
-  if (what !== 'containerLogs' || names.length !== 3 || !names.every(isName)) {
+  if ((what !== 'containerLogs' && !deleted) || names.length !== 3 || !names.every(isName)) {
     response.writeHead(501).end('this is a recording, in which no containers run\n');
     return;
   }

@@ -27,6 +27,7 @@ import { TarParser } from '../../node/images/tar-parser.ts';
  *     about.json                               see `RecordingMetadata`
  *     store.db                                 the store with its history, as an etcd snapshot
  *     logs/replica-1.log                       the end of each component's log
+ *     logs/deleted-pods.log                    see `deletedPodsPath`
  *     pods/NAMESPACE/POD/CONTAINER.log         the end of each container's log
  *     pods/NAMESPACE/POD/CONTAINER.previous.log  the same for the container's previous run
  */

@@ -11,13 +11,14 @@ import type { ContainerChoice } from './sources-of-pod.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
 
 /** A deleted pod whose logs are still on its node. Only Kuorum's nodes keep such logs. */
-interface DeletedPod {
+export interface DeletedPod {
   readonly metadata: ObjectMeta;
   readonly deletedAt: string;
   readonly containers: readonly string[];
 }
 
 export interface DeletedLog {
+  readonly pod: DeletedPod;
   readonly source: LogSource;
   readonly lines: AsyncIterable<LogLine[]>;
 }
@@ -80,15 +81,17 @@ export async function deletedPodLogs(
   const names = await nodeNames(client, scope);
   const logs: DeletedLog[] = [];
   const down: string[] = [];
+  const nodeByUid = new Map<string, string>();
   await pLimit(requestsMax).map(names, async (node) => {
     const pods = await deletedPodsOn(client, node);
     if (pods === undefined) down.push(node);
-    for (const { metadata, containers } of pods ?? []) {
-      if (!wasInScope(metadata, scope)) continue;
-      const { namespace = '', name: pod = '', uid: podUid = '' } = metadata;
-      for (const container of containers.filter(includes)) {
-        const source = { namespace, pod, podUid, container, containerId: '', node, isRunning: false };
-        logs.push({ source, lines: logOf(client, source, range, signal) });
+    for (const pod of pods ?? []) {
+      const { namespace = '', name = '', uid: podUid = '' } = pod.metadata;
+      // in a replay, every node lists all deleted pods
+      if (!wasInScope(pod.metadata, scope) || nodeByUid.getOrInsert(podUid, node) !== node) continue;
+      for (const container of pod.containers.filter(includes)) {
+        const source = { namespace, pod: name, podUid, container, containerId: '', node, isRunning: false };
+        logs.push({ pod, source, lines: logOf(client, source, range, signal) });
       }
     }
   });

@@ -116,11 +116,28 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   const { pid } = one()!;
 
   const kubectl = findPeer('kubectl');
-  await t.test('a replay has its log', { skip: kubectl === undefined && 'needs kubectl' }, async (t) => {
-    const recording = join(folder, 'recording.tgz');
-    await kuorum('record', recording, ...at);
-    t.match(await kuorum('replay', recording, '--', kubectl!, 'logs', 'app'), /^started$/m);
-  });
+  await t.test(
+    'a replay has the logs of running and deleted pods',
+    { skip: kubectl === undefined && 'needs kubectl' },
+    async (t) => {
+      const recording = join(folder, 'recording.tgz');
+      const containers = [{ name: 'c', image, command: ['echo', 'fatal'] }];
+      await client
+        .resource(pods)
+        .create({ metadata: { name: 'gone' }, spec: { restartPolicy: 'Never', containers } }, 'default');
+      await eventually(
+        'it ends',
+        async () => (await client.resource(pods).get('gone', 'default')).status?.phase === 'Succeeded',
+      );
+      await client.resource(pods).delete('gone', 'default');
+      const deleted = () => client.request<{ items: unknown[] }>('GET', '/api/v1/nodes/node-1/proxy/deletedPods');
+      await eventually('its node keeps the log', async () => (await deleted()).items.length > 0);
+      await kuorum('record', recording, ...at);
+      t.match(await kuorum('replay', recording, '--', kubectl!, 'logs', 'app'), /^started$/m);
+      const { command, args } = kuorumProgram(['logs', 'pod/gone', '-o', 'raw']);
+      t.equal(await kuorum('replay', recording, '--', command, ...args), 'fatal\n');
+    },
+  );
 
   await kuorum('pause', 'node-1', ...at);
   t.equal(one()?.state, 'T', 'pausing a node also pauses its containers');

@@ -39,7 +39,7 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
   }
   if (failed?.status === 'True') {
     const keepsPods = spec?.template?.spec?.restartPolicy === 'Never';
-    const advice = `${keepsPods ? '' : 'Set restartPolicy: Never to keep failed pods and their logs. '}${repeatAdvice}`;
+    const advice = `${keepsPods ? '' : 'Set restartPolicy: Never to keep failed pods. '}${repeatAdvice}`;
     const reason =
       spec?.backoffLimit === 0 ? 'a pod failed and backoffLimit 0 allows no retry' : 'its pods kept failing';
     return bad(`has failed, because ${reason}`, failed.message ?? '', advice, {
