@@ -1,4 +1,5 @@
 import t from 'tap';
+import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 import { planRestore } from './plan-restore.ts';
 import type { StoredState } from './stored-state.ts';
 
@@ -27,7 +28,11 @@ const object = (uid: string, rest: object = {}, metadata: object = {}): object =
   ...rest,
 });
 const pod = (containerID: string, metadata: object = {}): object =>
-  object('p', { status: { phase: 'Running', containerStatuses: [{ name: 'c', containerID }] } }, metadata);
+  object(
+    'p',
+    { status: { phase: 'Running', containerStatuses: [{ name: 'c', containerID, ready: false }] } },
+    metadata,
+  );
 
 void t.test('planRestore writes only differences', (t) => {
   const a = object('a');
@@ -106,4 +111,14 @@ void t.test('planRestore marks keys that had an etcd lease as expiring, because 
   const { written } = planRestore(new Map(), stateOf({ 'events/d/x': object('e') }, '7'));
   t.hasStrict(written, [{ key: '/registry/events/d/x', expires: true }]);
   t.end();
+});
+
+void t.test('a pod that returns is not ready if its containers were real', async (t) => {
+  const returned = (runtime: string): string => {
+    const containerStatuses = [{ name: 'c', containerID: `${runtime}://1`, ready: true }];
+    const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses };
+    return textOf({}, { 'pods/x': object('p', { status }) }).join();
+  };
+  t.match(returned('kuorum'), /"status":"False".*"ready":false/);
+  t.match(returned(simulatedRuntimeName), /"status":"True".*"ready":true/);
 });

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
+import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 import type { Job } from '../../../api/types/batch-v1.ts';
-import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
+import type { ContainerStatus, Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import type { StoredState, StoredValue } from './stored-state.ts';
 
 export interface RestorePlan {
@@ -96,6 +97,20 @@ function nodeWithStatus(now: StoredValue, before: StoredValue): StoredValue | un
   return { ...before, value: Buffer.from(JSON.stringify({ ...wanted, status: current.status })) };
 }
 
+/**
+ * Returns a pod that is created again. Its real containers are gone, so it is not ready until its kubelet has started
+ * new ones. Simulated containers continue.
+ */
+function returnedPod(stored: StoredValue): Uint8Array {
+  const pod = objectOf(stored);
+  const isReal = ({ containerID }: ContainerStatus): boolean =>
+    containerID?.startsWith(`${simulatedRuntimeName}://`) === false;
+  if (!pod?.status?.containerStatuses?.some(isReal)) return stored.value;
+  for (const each of pod.status.conditions ?? []) if (/^(Containers)?Ready$/.test(each.type)) each.status = 'False';
+  for (const each of pod.status.containerStatuses) each.ready = false;
+  return Buffer.from(JSON.stringify(pod));
+}
+
 const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.value, b.value) === 0;
 
 /**
@@ -120,8 +135,10 @@ export function planRestore(now: StoredState, snapshot: StoredState): RestorePla
     if (current !== undefined && !isAutoscaler && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
     const wanted = current && key.startsWith(nodesPrefix) ? nodeWithStatus(current, before) : before;
     if (wanted === undefined) continue;
-    if (current !== undefined && (isAutoscaler || mustRecreate(key, current, before))) removed.push(key);
-    written.push({ key, value: wanted.value, expires: before.lease !== '0' });
+    const isCreated = current === undefined || isAutoscaler || mustRecreate(key, current, before);
+    if (current !== undefined && isCreated) removed.push(key);
+    const value = isCreated && key.startsWith(podsPrefix) ? returnedPod(wanted) : wanted.value;
+    written.push({ key, value, expires: before.lease !== '0' });
   }
   return { removed, written };
 }
