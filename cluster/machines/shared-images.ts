@@ -49,6 +49,7 @@ const isArchives = list(
 );
 const listMs = 30_000;
 const askAgainMs = 300_000;
+const afterLossMs = 10_000;
 const loadMs = 1_800_000;
 
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
@@ -121,7 +122,7 @@ export async function shareArchive(
     if (!answering.includes(machine.key)) return `${machine.name} gets it when it next connects`;
     return askLink(layout, machine, { service: 'fetch-images' }, loadMs).then(
       () => `${machine.name} has it too`,
-      (error: unknown) => `${machine.name} does not have it: ${messageOf(error)}`,
+      (error: unknown) => `${machine.name} may not have it: ${messageOf(error)}`,
     );
   };
   return Promise.all(
@@ -172,10 +173,17 @@ export class ImageFetcher {
   async follow(): Promise<void> {
     const { link } = this.#host;
     const followOne = async (machine: Machine): Promise<void> => {
-      if (!link.isUp(machine)) this.#askAtMs.delete(machine.key);
+      if (!link.isUp(machine)) this.#forget(machine);
       else if ((this.#askAtMs.get(machine.key) ?? 0) <= systemClock.monotonicMs()) await this.fetchFrom(machine);
     };
     await Promise.all(otherMachines(link.table).map(followOne));
+  }
+
+  /** A machine that is gone may have given its last archive only to the others, so they are asked soon. */
+  #forget({ key }: Machine): void {
+    if (!this.#askAtMs.delete(key)) return;
+    const soonMs = systemClock.monotonicMs() + afterLossMs;
+    for (const [other, atMs] of this.#askAtMs) this.#askAtMs.set(other, Math.min(atMs, soonMs));
   }
 
   fetchFrom(machine: Machine): Promise<void> {
