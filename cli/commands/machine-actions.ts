@@ -152,7 +152,7 @@ export async function remove(dataDir: string, name: string, { dryRun }: RemovalF
   const layout = loadState(dataDir);
   reportLongWaits();
   const { gone, steps } = await machines.planRemoval(layout, name);
-  const claims = await machines.claimsOn(layout, gone.name);
+  const claims = await machines.claimsOn(layout, gone);
   if (dryRun === true) return printDryRun([...steps.map(stepText), ...claims.map(lossStep)]);
   await withRun(layout, { say: print }, (run) => performSteps(steps, run));
   const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
@@ -188,7 +188,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   const own = layout.config.machines && ownMachine(layout.config.machines);
   reportLongWaits();
   const steps = await machines.planLeave(layout);
-  const claims = own ? await machines.claimsOn(layout, own.name) : [];
+  const claims = own ? await machines.claimsOn(layout, own) : [];
   const loss = claims.length > 0 ? `the volumes of ${claims.join(', ')}` : "this machine's data";
   if (flags.dryRun === true)
     return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data', ...claims.map(lossStep)]);

@@ -115,7 +115,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   const others =
     step.lost.length > 0
       ? `. To add ${step.lost.join(', ')} again, run \`kuorum reset\` on each, and \`kuorum invite --replica\` on this machine. ` +
-        '`reset` deletes their volumes too, so first save the folder `node-volumes` of each'
+        '`reset` deletes their volumes'
       : '; the other replicas then copy its data and join';
   print(`${step.replica} is now the only member. Run \`kuorum up\` to start it${others}.`);
 }

@@ -5,7 +5,7 @@ import { socketIn } from '../../base/net/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { withoutDelays } from '../../node/simulator/without-delays.ts';
-import { machineLabel, ownMachine } from '../state/config/machine-table.ts';
+import { machineLabel, ownMachine, volumesGroupOf } from '../state/config/machine-table.ts';
 import { familiesOf } from '../state/config/network-ranges.ts';
 import { marksOf } from '../state/config/node-groups.ts';
 import { kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
@@ -108,9 +108,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: layout.volumesDir,
-    // add part of the machine's key, because a machine that later joins with the same name lacks these volumes
-    sharedVolumesGroup:
-      own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
+    sharedVolumesGroup: own && volumesGroupOf(own),
     labels: own && { [machineLabel]: own.name },
     settings,
     // four renewals in a grace period, as with Kubernetes' defaults

@@ -59,6 +59,7 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
     ...fates.map((fate) => `  ${fate}`),
     '  If they are only stopped or out of reach, bring them back instead.',
     '  If they return later, run `kuorum reset` there first. Otherwise they may form a majority, and stop this machine.',
+    '  Their volumes are lost too, unless you save the folder `node-volumes` there before `kuorum reset`.',
     '  Recover on one machine only. If you recover on two, you get two separate clusters.',
     '',
   ];

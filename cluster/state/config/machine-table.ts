@@ -196,3 +196,10 @@ export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
 
 /** The Node label whose value is the name of the node's machine. */
 export const machineLabel = 'kuorum.dev/machine';
+
+/**
+ * Names a machine's disk in the affinity of volumes; undefined for the first machine, which keeps the default. It has
+ * part of the key, because a machine that later joins with the same name lacks these volumes.
+ */
+export const volumesGroupOf = ({ isFirst, name, key }: Machine): string | undefined =>
+  isFirst ? undefined : `${name}-${Buffer.from(key, 'base64url').toString('hex', 0, 4)}`;
