@@ -3,13 +3,21 @@ import { join } from 'node:path';
 import t from 'tap';
 import { environmentFor, findFolder } from './find-folder.ts';
 
-void t.test("a command's own cluster comes before the folder's, unless the command changes KUBECONFIG", async (t) => {
-  const cluster = () => ({ 'cluster.json': '{}', kubeconfig: '' });
-  const top = realpathSync(t.testdir({ '.kuorum': cluster(), temporary: cluster(), other: cluster() }));
-  t.chdir(top);
-  Object.assign(process.env, environmentFor(join(top, 'temporary/kubeconfig')));
-  t.equal(findFolder({}, 'anywhere').folder, join(top, 'temporary'));
-  t.equal(findFolder({}, 'project').folder, join(top, '.kuorum'), 'up and reset stay with the folder');
-  process.env['KUBECONFIG'] = join(top, 'other/kubeconfig');
-  t.equal(findFolder({}, 'anywhere').folder, join(top, '.kuorum'));
-});
+void t.test(
+  "a command's own cluster comes before the folder's, unless it changes KUBECONFIG or the folder",
+  async (t) => {
+    const cluster = () => ({ 'cluster.json': '{}', kubeconfig: '' });
+    const top = realpathSync(
+      t.testdir({ '.kuorum': cluster(), temporary: cluster(), other: cluster(), project: { '.kuorum': cluster() } }),
+    );
+    t.chdir(top);
+    Object.assign(process.env, environmentFor(join(top, 'temporary/kubeconfig')));
+    t.equal(findFolder({}, 'anywhere').folder, join(top, 'temporary'));
+    t.throws(() => findFolder({}, 'project'), /not on the temporary one/, 'reset deletes neither');
+    process.chdir('project');
+    t.equal(findFolder({}, 'anywhere').folder, join(top, 'project/.kuorum'));
+    process.chdir(top);
+    process.env['KUBECONFIG'] = join(top, 'other/kubeconfig');
+    t.equal(findFolder({}, 'anywhere').folder, join(top, '.kuorum'));
+  },
+);

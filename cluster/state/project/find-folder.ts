@@ -1,5 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
+import { isSameFile } from '../../../base/files/same-file.ts';
 import { notice } from '../../../base/print.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -89,10 +90,24 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
 }
 
 /**
- * Returns the environment of a command that runs against a cluster, as in `kuorum run`. The `kuorum` commands that it
- * calls must then prefer that cluster to the one of their folder.
+ * Returns the environment of a command that runs against a cluster, as in `kuorum run`. If it calls `kuorum` in the
+ * current folder, that cluster replaces the folder's own.
  */
-export const environmentFor = (kubeconfig: string) => ({ KUBECONFIG: kubeconfig, KUORUM_RUN_KUBECONFIG: kubeconfig });
+export const environmentFor = (kubeconfig: string) => ({
+  KUBECONFIG: kubeconfig,
+  KUORUM_REPLACES: `${resolve('.')}${delimiter}${kubeconfig}`,
+});
+
+/** Returns the cluster that replaces the current folder's; see `environmentFor`. */
+function replacementOf(here: FoundFolder, search: Search): FoundFolder | undefined {
+  const { KUBECONFIG = '', KUORUM_REPLACES } = process.env;
+  const found = KUORUM_REPLACES === environmentFor(KUBECONFIG).KUORUM_REPLACES ? folderOfKubeconfig() : undefined;
+  if (found === undefined || isSameFile(resolveDataDir(found.folder), resolveDataDir(here.folder))) return undefined;
+  if (search === 'anywhere') return found;
+  throw new UserError(
+    `this command would act on the cluster in ${here.folder}, not on the temporary one. If you want that, name it with --data-dir`,
+  );
+}
 
 /** If $KUBECONFIG names a file inside a cluster's folder, returns that folder. */
 export function folderOfKubeconfig(): FoundFolder | undefined {
@@ -135,11 +150,9 @@ function accessible(found: FoundFolder): FoundFolder {
 function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typeof folderOfFile): FoundFolder {
   if (dataDir !== undefined) return accessible({ folder: homePath(dataDir), isDefault: false });
   if (file !== undefined) return read(file, dirname(homePath(file)));
-  const isInRun = search === 'anywhere' && process.env['KUORUM_RUN_KUBECONFIG'] === (process.env['KUBECONFIG'] ?? '');
-  const ofRun = isInRun ? folderOfKubeconfig() : undefined;
-  if (ofRun !== undefined) return ofRun;
   const here = read(fileIn(resolve('.')), resolve('.'));
-  if (search === 'here' || hasCluster(here.folder)) return here;
+  if (search === 'here') return here;
+  if (hasCluster(here.folder)) return replacementOf(here, search) ?? here;
   const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
   return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read) : undefined) ?? here;
 }
