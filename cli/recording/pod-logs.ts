@@ -74,18 +74,28 @@ export function lastPart(text: Buffer, bytesMax: number): Buffer {
 export const deletedPodsPath = 'logs/deleted-pods.log';
 
 /** Reads the logs of the pods that were deleted last, such as a failed Job's. Skips names that a newer pod has. */
-async function deletedLogs(client: KubeClient, existing: readonly Pod[]): Promise<RecordedFile[]> {
+async function deletedLogs(
+  client: KubeClient,
+  existing: readonly Pod[],
+  onProblem: () => void,
+): Promise<RecordedFile[]> {
   const signal = timeoutSignal(listTimeoutMs);
-  const all = await unlessAborted(deletedPodLogs(client, {}, { tailLines }, signal), timeoutSignal(timeoutMs));
-  const newestFirst = [...new Set(all.map(({ pod }) => pod))].sort((a, b) => b.deletedAt.localeCompare(a.deletedAt));
+  const all = await deletedPodLogs(client, {}, { tailLines }, signal, {}, onProblem);
+  const newestFirst = [...new Set(all.map(({ pod }) => pod))].sort((a, b) =>
+    b.deletedAt.localeCompare(a.deletedAt, 'en'),
+  );
   const byName = Map.groupBy([...existing, ...newestFirst], keyOf);
   const items = newestFirst.filter((pod) => byName.get(keyOf(pod))![0] === pod).slice(0, deletedPodsMax);
   const wanted = all.filter(({ pod }) => items.includes(pod));
   const files = await pLimit(concurrency).map(wanted, async ({ source: { namespace, pod, container }, lines }) => {
     let content: Buffer = Buffer.alloc(0);
-    for await (const batch of lines) {
-      const text = batch.map((line) => `${line.time} ${line.text}\n`).join('');
-      content = lastPart(Buffer.concat([content, Buffer.from(text)]), containerBytesMax);
+    try {
+      for await (const batch of lines) {
+        const text = batch.map((line) => `${line.time} ${line.text}\n`).join('');
+        content = lastPart(Buffer.concat([content, Buffer.from(text)]), containerBytesMax);
+      }
+    } catch {
+      onProblem();
     }
     return { path: logPath(namespace, pod, container, false), content };
   });
@@ -94,18 +104,18 @@ async function deletedLogs(client: KubeClient, existing: readonly Pod[]): Promis
     : [{ path: deletedPodsPath, content: Buffer.from(JSON.stringify({ items })) }, ...files];
 }
 
-/** Reads the tails of all containers' logs. `unread` counts those that a node did not serve. */
-export async function podLogs(client: KubeClient): Promise<{ files: RecordedFile[]; unread: number }> {
+/** Reads the tails of all containers' logs. `isComplete` is false if a node did not serve some. */
+export async function podLogs(client: KubeClient): Promise<{ files: RecordedFile[]; isComplete: boolean }> {
   const { items } = await unlessAborted(client.resource(pods).list(), timeoutSignal(listTimeoutMs));
-  const deleted = deletedLogs(client, items).catch(() => []);
-  let unread = 0;
+  let isComplete = true;
+  const onProblem = (): void => void (isComplete = false);
+  const deleted = deletedLogs(client, items, onProblem).catch(onProblem);
   const files = await pLimit(concurrency).map(wantedLogs(items), async ({ path, url }) => {
-    const text = await client
-      .request<unknown>('GET', url, undefined, timeoutSignal(timeoutMs))
-      .catch(() => void unread++);
+    const text = await client.request<unknown>('GET', url, undefined, timeoutSignal(timeoutMs)).catch(onProblem);
     return typeof text !== 'string' || text === ''
       ? []
       : [{ path, content: lastPart(Buffer.from(text), containerBytesMax) }];
   });
-  return { files: [...files.flat(), ...(await deleted)], unread };
+  const all = [...files.flat(), ...((await deleted) ?? [])];
+  return { files: all, isComplete };
 }

@@ -5,7 +5,6 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { readPart } from '../../base/files/read-part.ts';
 import { withTemporaryFolder } from '../../base/files/with-temporary-folder.ts';
 import { notice } from '../../base/print.ts';
-import { counted } from '../../base/text/counted.ts';
 import { version } from '../../base/version.ts';
 import { withAdminClient } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -60,10 +59,7 @@ export async function recordCluster(
       saveStore(layout, folder),
       withAdminClient(layout, [balancerUrl], 'kuorum-record', podLogs).catch(() => undefined),
     ]);
-    if (logs?.unread !== 0)
-      notice(
-        `the recording lacks ${logs ? counted(logs.unread, 'log') : 'the logs'} of containers, which could not be read`,
-      );
+    if (!logs?.isComplete) notice('the recording lacks the logs of containers that could not be read');
     const nowMs = systemClock.nowMs();
     const about: RecordingMetadata = {
       format: 1,

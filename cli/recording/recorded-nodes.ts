@@ -4,6 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { join } from 'node:path';
 import { maybeReadJson } from '../../base/files/read-json.ts';
+import { isObject } from '../../base/json-object.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
 import type { DeletedPod } from '../../client/logs/deleted-pods.ts';
@@ -52,11 +53,23 @@ function queryOf(query: URLSearchParams, recordedAt: string): LogQuery {
 
 const isName = (text: string): boolean => /^[a-z0-9][a-z0-9.-]*$/.test(text) && !text.includes('..');
 
+/** Leaves out damaged entries. */
+function deletedPodsIn(folder: string): DeletedPod[] {
+  const { items } = (maybeReadJson(join(folder, deletedPodsPath)) ?? {}) as { items?: unknown };
+  const isValid = (pod: unknown): pod is DeletedPod =>
+    isObject(pod) && isObject(pod['metadata']) && Array.isArray(pod['containers']);
+  return Array.isArray(items) ? items.filter(isValid) : [];
+}
+
 /** Handles requests for all kubelets of the recorded cluster. It serves only logs, also those of deleted pods. */
-function answer(folder: string, recordedAt: string, request: IncomingMessage, response: ServerResponse): void {
+function answer(
+  { folder, recordedAt }: RecordedNodesOptions,
+  items: readonly DeletedPod[],
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'https://node');
   const [, what, ...given] = pathname.split('/');
-  const { items = [] } = (maybeReadJson(join(folder, deletedPodsPath)) ?? {}) as { items?: DeletedPod[] };
   if (pathname === '/deletedPods') {
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ items }));
     return;
@@ -92,10 +105,12 @@ export interface RecordedNodesOptions {
  * Acts as the API server's egress proxy. All outgoing connections terminate here, so a replayed cluster never calls a
  * real webhook, extension server or node at an address from the recording.
  */
-export async function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
+export async function serveRecordedNodes(options: RecordedNodesOptions): Promise<void> {
+  const { socketPath, folder, tls } = options;
+  const deleted = deletedPodsIn(folder);
   const kubelet = createTlsServer(tls, (request, response) => {
     try {
-      answer(folder, recordedAt, request, response);
+      answer(options, deleted, request, response);
     } catch (error) {
       response.writeHead(500).end(`${messageOf(error)}\n`);
     }

@@ -3,6 +3,8 @@ import { pinnedValue } from '../../api/meta/fields.ts';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
+import { linkedAbort } from '../../base/abort.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { nodes } from '../resources.ts';
 import { ApiError, type KubeClient } from '../types.ts';
 import type { PodScope } from './pod-scope.ts';
@@ -24,6 +26,8 @@ export interface DeletedLog {
 }
 
 const requestsMax = 16;
+/** A paused node never answers. */
+const nodeTimeoutMs = 10_000;
 
 /** Returns true if the deleted pod matches the scope's namespace and filters. */
 export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
@@ -36,12 +40,21 @@ export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
 }
 
 /** Resolves with undefined if the node is down. */
-async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly DeletedPod[] | undefined> {
+async function deletedPodsOn(
+  client: KubeClient,
+  node: string,
+  signal: AbortSignal,
+): Promise<readonly DeletedPod[] | undefined> {
   const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/deletedPods`;
-  return client.request<{ items?: DeletedPod[] }>('GET', path).then(
-    ({ items = [] }) => items,
-    (error: unknown) => (error instanceof ApiError && error.code >= 500 ? undefined : []), // other kubelets answer 404
-  );
+  const { controller, unlink } = linkedAbort([signal, timeoutSignal(nodeTimeoutMs)]);
+  try {
+    return (await client.request<{ items?: DeletedPod[] }>('GET', path, undefined, controller.signal)).items ?? [];
+  } catch (error) {
+    const isDown = controller.signal.aborted || (error instanceof ApiError && error.code >= 500);
+    return isDown ? undefined : []; // other kubelets answer 404
+  } finally {
+    unlink();
+  }
 }
 
 /** Returns the nodes to ask: only one if the scope selects pods by node name, otherwise all. */
@@ -83,7 +96,7 @@ export async function deletedPodLogs(
   const down: string[] = [];
   const nodeByUid = new Map<string, string>();
   await pLimit(requestsMax).map(names, async (node) => {
-    const pods = await deletedPodsOn(client, node);
+    const pods = await deletedPodsOn(client, node, signal);
     if (pods === undefined) down.push(node);
     for (const pod of pods ?? []) {
       const { namespace = '', name = '', uid: podUid = '' } = pod.metadata;
