@@ -10,10 +10,11 @@ import { awaitedMachines } from '../processes/other-machines.ts';
 
 /** True if a volume's affinity names the machine's disk, or only its nodes. The Nodes themselves may be gone. */
 export function isTiedTo(machine: Machine, { spec }: PersistentVolume): boolean {
-  const [{ key, values = [] } = {}] = spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions ?? [];
+  const [{ key, operator, values = [] } = {}] =
+    spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions ?? [];
   const nodes = key === 'kubernetes.io/hostname' ? machine.nodes.map((number) => `node-${number}`) : [];
   const own = key === sharedVolumesLabel ? [volumesGroupOf(machine) ?? 'true'] : nodes;
-  return values.length > 0 && values.every((value) => own.includes(value));
+  return operator === 'In' && values.every((value) => own.includes(value));
 }
 
 /** Returns the PVCs whose volumes are on `machine`, as `namespace/name`. Returns [] if the API does not answer. */

@@ -36,6 +36,20 @@ void t.test('a machine that announced a new archive is asked again if its list d
   t.equal(calls, 3);
 });
 
+void t.test('after the loss of a machine, the others are asked again', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
+  const asked: string[] = [];
+  const up = new Set(['b', 'c']);
+  const call = async ({ key }: { key: string }) => (asked.push(key), []);
+  const isUp = ({ key }: { key: string }) => up.has(key);
+  const link = { table: { machines: [{ key: 'b' }, { key: 'c' }], own: 'a' }, isUp, call };
+  const fetcher = new ImageFetcher({ link, layout: () => layout } as unknown as Host);
+  for (let round = 0; round < 2; round++) await fetcher.follow();
+  up.delete('c');
+  for (let round = 0; round < 2; round++) await fetcher.follow();
+  t.strictSame(asked, ['b', 'c', 'b']);
+});
+
 void t.test('a machine that cannot list its archives does not block those of other machines', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
   const asked = new Set<string>();

@@ -90,7 +90,7 @@ async function keepArchive(layout: Layout, archive: Archive, write: (file: strin
     const path = join(folderOf(layout), name);
     if (isMissing(path.replace(/\.tar$/, '.json'))) rmSync(path, { force: true });
   }
-  // another name, because this machine may already serve the archive, with fewer of its image names
+  // write to a temporary name, because this machine may already serve the archive, with fewer of its image names
   const part = fileOf(layout, newSecret(), 'tar');
   try {
     await write(part);
@@ -163,6 +163,7 @@ export class ImageFetcher {
   readonly #host: Host;
   /** when to ask each machine again, by its key */
   readonly #askAtMs = new Map<string, number>();
+  #lostAtMs = -Infinity;
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(host: Host) {
@@ -179,11 +180,11 @@ export class ImageFetcher {
     await Promise.all(otherMachines(link.table).map(followOne));
   }
 
-  /** A machine that is gone may have given its last archive only to the others, so they are asked soon. */
+  /** A machine that is gone may have given its last archive only to the others, so they are asked often for a while. */
   #forget({ key }: Machine): void {
     if (!this.#askAtMs.delete(key)) return;
-    const soonMs = systemClock.monotonicMs() + afterLossMs;
-    for (const [other, atMs] of this.#askAtMs) this.#askAtMs.set(other, Math.min(atMs, soonMs));
+    this.#lostAtMs = systemClock.monotonicMs();
+    for (const other of this.#askAtMs.keys()) this.#askAtMs.set(other, 0);
   }
 
   fetchFrom(machine: Machine): Promise<void> {
@@ -195,9 +196,10 @@ export class ImageFetcher {
   async #fetch(machine: Machine): Promise<void> {
     const { link, layout } = this.#host;
     if (layout().nodes.length === 0) return;
-    this.#askAtMs.delete(machine.key); // so that `follow` asks again if this call fails
+    this.#askAtMs.set(machine.key, 0); // so that `follow` asks again if this call fails
     const archives = checked(isArchives, await link.call(machine, { service: 'images' }, listMs));
-    this.#askAtMs.set(machine.key, systemClock.monotonicMs() + askAgainMs);
+    const nowMs = systemClock.monotonicMs();
+    this.#askAtMs.set(machine.key, nowMs + (nowMs - this.#lostAtMs < askAgainMs ? afterLossMs : askAgainMs));
     let fault: Error | undefined;
     for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
       const loaded = loadedAt(layout());
@@ -213,6 +215,7 @@ export class ImageFetcher {
         });
         fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {
+        this.#askAtMs.set(machine.key, systemClock.monotonicMs() + askAgainMs);
         fault = new Error(`${archive.names.join(', ')}: ${messageOf(error)}`);
       }
     }
