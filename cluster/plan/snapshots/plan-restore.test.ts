@@ -117,7 +117,10 @@ void t.test('a pod that returns is not ready if its containers were real', async
   const returned = (runtime: string): string => {
     const containerStatuses = [{ name: 'c', containerID: `${runtime}://1`, ready: true }];
     const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses };
-    return textOf({}, { 'pods/x': object('p', { status }) }).join();
+    const snapshot = { 'pods/x': object('p', { status }) };
+    const first = textOf({}, snapshot).join();
+    t.notMatch(textOf({ 'pods/x': first.replace('+pods/x ', '') }, snapshot).join(), /True/, 'a second restore');
+    return first;
   };
   t.match(returned('kuorum'), /"status":"False".*"ready":false/);
   t.match(returned(simulatedRuntimeName), /"status":"True".*"ready":true/);

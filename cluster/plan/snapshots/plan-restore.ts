@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
-import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
+import { isReady } from '../../../api/meta/conditions.ts';
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import type { StoredState, StoredValue } from './stored-state.ts';
@@ -104,7 +105,7 @@ function nodeWithStatus(now: StoredValue, before: StoredValue): StoredValue | un
 function returnedPod(stored: StoredValue): Uint8Array {
   const pod = objectOf(stored);
   const isReal = ({ containerID }: ContainerStatus): boolean =>
-    containerID?.startsWith(`${simulatedRuntimeName}://`) === false;
+    containerID !== undefined && !isOfSimulatedRuntime(containerID);
   if (!pod?.status?.containerStatuses?.some(isReal)) return stored.value;
   for (const each of pod.status.conditions ?? []) if (/^(Containers)?Ready$/.test(each.type)) each.status = 'False';
   for (const each of pod.status.containerStatuses) each.ready = false;
@@ -137,7 +138,9 @@ export function planRestore(now: StoredState, snapshot: StoredState): RestorePla
     if (wanted === undefined) continue;
     const isCreated = current === undefined || isAutoscaler || mustRecreate(key, current, before);
     if (current !== undefined && isCreated) removed.push(key);
-    const value = isCreated && key.startsWith(podsPrefix) ? returnedPod(wanted) : wanted.value;
+    // a pod that an earlier restore has brought back may still wait for its containers
+    const hasReturned = key.startsWith(podsPrefix) && (isCreated || !isReady(objectOf(current) ?? {}));
+    const value = hasReturned ? returnedPod(wanted) : wanted.value;
     written.push({ key, value, expires: before.lease !== '0' });
   }
   return { removed, written };

@@ -1,4 +1,4 @@
-import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
 import { mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { newestOf, unknownEnd, type ObservedPod } from './observed-pod.ts';
@@ -12,9 +12,9 @@ export function finalStatusOfLost(
   container: Container,
 ): ContainerStatus | undefined {
   if (newestOf(observed, container.name) !== undefined) return undefined;
-  // a simulated run has done no work, so the container runs again when its pod turns real
-  const hasRun = ({ name, containerID }: ContainerStatus): boolean =>
-    name === container.name && !containerID?.startsWith(`${simulatedRuntimeName}://`);
+  // a simulated run has done no work, so the container runs again when its pod moves to a real runtime
+  const hasRun = ({ name, containerID = '' }: ContainerStatus): boolean =>
+    name === container.name && !isOfSimulatedRuntime(containerID);
   const ephemeral = status?.ephemeralContainerStatuses?.find(hasRun);
   if (ephemeral?.state?.running) {
     const terminated = { ...unknownEnd, ...ephemeral.state.running };
