@@ -52,6 +52,6 @@ export function recordOf(objects: readonly AnyObject[]): ClusterRecord {
   return record;
 }
 
-/** Returns the problems of a cluster that has these objects and events, and nothing else. */
-export const problemsIn = async (objects: readonly AnyObject[]): Promise<readonly Problem[]> =>
-  (await new ProblemFinder(recordOf(objects), () => true).find('', nowMs)).problems;
+/** Returns the problems of a cluster that has these objects and events, and nothing else. `unread` is a kind's id. */
+export const problemsIn = async (objects: readonly AnyObject[], unread = ''): Promise<readonly Problem[]> =>
+  (await new ProblemFinder(recordOf(objects), (kind) => kind !== unread).find('', nowMs)).problems;

@@ -2,6 +2,7 @@ import t from 'tap';
 import { objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
 import type { AnyObject } from '../object.ts';
 import { isFault } from '../problems.ts';
+import { kindIds } from './cluster-view.ts';
 
 const group = objectOf('scheduling.k8s.io/v1beta1/PodGroup', 'training', {
   spec: { schedulingPolicy: { gang: { minCount: 2 } } },
@@ -54,4 +55,9 @@ for (const [name, [pods, expected]] of Object.entries(cases)) {
 void t.test("the scheduler's message about a group is not cut in the middle of a phrase", async (t) => {
   const [problem] = await problemsIn([group, podOf('a', placed), podOf('b', placed)]);
   t.equal(problem?.cause.why, shortfall);
+});
+
+void t.test('an old refusal is not the cause once the API no longer serves PodGroups', async (t) => {
+  const [problem] = await problemsIn([...nodes, podOf('a', refused)], kindIds.PodGroup);
+  t.equal(problem?.cause.what, 'waits for the PodGroup training, which cannot be read');
 });

@@ -2,7 +2,7 @@ import { isPodFinished } from '../../../api/pods/pod-phase.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { conditionOf, type AnyObject } from '../object.ts';
-import { warning, type Cause } from './cause.ts';
+import { guess, warning, type Cause } from './cause.ts';
 import { kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf, type ClusterView } from './cluster-view.ts';
 
 /** Matches the scheduler's message for a pod that was refused only because other pods of its group do not fit. */
@@ -30,6 +30,17 @@ export function gangCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const namespace = namespaceOf(pod);
   const field = 'spec.schedulingGroup.podGroupName';
   const group = cluster.get<PodGroup>(kindIds.PodGroup, namespace, name);
+  if (!cluster.knows(kindIds.PodGroup, namespace)) {
+    const refusal = refusalOf(pod);
+    return warning(
+      `waits for the PodGroup ${name}, which cannot be read`,
+      `The API does not serve PodGroups, or you may not list them.${refusal ? ` The scheduler last said: ${refusal}` : ''}`,
+      guess(
+        'Turn gang scheduling on again (docs/guides/gang-scheduling.md), or create the pod without schedulingGroup.',
+      ),
+      { field },
+    );
+  }
   if (group === undefined) return missingCause('cannot start', { kind: 'PodGroup', namespace, name, field }, cluster);
   if (fitsNowhere(pod)) return undefined;
   const members = listOf<Pod>(cluster, 'pods', namespace).filter(

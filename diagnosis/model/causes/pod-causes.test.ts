@@ -487,6 +487,15 @@ void t.test('a restart that the kubelet makes on purpose is never a crash, but a
   }
 });
 
+void t.test('a pod whose first container has just finished is only a warning', async (t) => {
+  const state = { terminated: { exitCode: 0, reason: 'Completed', finishedAt: ago(5) } };
+  const conditions = [{ type: 'Ready', status: 'False', message: 'containers with unready status: [app]' }];
+  const pod = { spec: { restartPolicy: 'Never' }, status: { conditions } } as Pod;
+  t.strictSame(await verdictsOn(podWith({ name: '', state, pod, what: '' })), [
+    'wait waits for its other containers to end',
+  ]);
+});
+
 void t.test('a failed pod is only a warning while its Job tries again', async (t) => {
   const { spec, status } = healthy({ ready: false, state: ended(137) });
   const pod = {

@@ -152,6 +152,11 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
       { field: 'spec.containers', explainsState: true },
     );
   }
+  const ended = statuses.find(({ state }) => state?.terminated?.exitCode === 0);
+  if (ended !== undefined && running.length > 0) {
+    const why = `The container "${ended.name}" has ended.`;
+    return warning('waits for its other containers to end', why, 'Wait a moment.');
+  }
   const gate = pod.spec?.readinessGates?.find(
     ({ conditionType }) => conditionOf(pod as AnyObject, conditionType)?.status !== 'True',
   );
@@ -179,16 +184,19 @@ function isReplaced(pod: Pod, cluster: ClusterView): boolean {
   return set !== undefined && briefOf(set).level === 'good' && msSince(failedAt, cluster) > replacedMsMin;
 }
 
-function isRetried(pod: Pod, cluster: ClusterView): boolean {
+function jobOf(pod: Pod, cluster: ClusterView): Job | undefined {
   const owner = builtInOwner(pod, 'Job');
-  return Boolean(owner && cluster.get<Job>('jobs.batch', namespaceOf(pod), owner.name)?.status?.active);
+  return owner && cluster.get<Job>('jobs.batch', namespaceOf(pod), owner.name);
 }
 
 function failedCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const { reason = '', message = '' } = pod.status ?? {};
   const cause = causeByRules(failureRules, '', `${reason}: ${message}`) ?? containersCause(pod, cluster);
-  if (cause !== undefined && isRetried(pod, cluster))
+  const { active, startTime, conditions } = jobOf(pod, cluster)?.status ?? {};
+  if (cause !== undefined && active)
     return { ...cause, level: 'wait', why: `${cause.why} The Job is running another pod now.` };
+  if (cause !== undefined && startTime && !conditions?.some(({ status }) => status === 'True'))
+    return { ...cause, why: `${cause.why} The Job has not given up yet.` };
   if (!isReplaced(pod, cluster)) return cause;
   const advice = 'Other pods have replaced it. Delete the pod to dismiss this.';
   return note(`had a pod that ${cause?.what ?? 'has failed'}`, cause?.why ?? message, advice, { explainsState: true });
