@@ -49,7 +49,11 @@ export async function containerLogs({ options, request, response, parts, query }
     begin();
     response.end();
   } catch (error) {
-    answerText(response, error instanceof LogOptionsError ? error.code : 400, messageOf(error));
+    const isLost = error instanceof GrpcError && error.code === grpcCode.notFound;
+    const text = isLost
+      ? `the log of container ${JSON.stringify(container)} is gone: the node no longer has that run`
+      : messageOf(error);
+    answerText(response, error instanceof LogOptionsError ? error.code : 400, text);
   }
 }
 
