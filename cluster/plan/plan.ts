@@ -191,7 +191,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     ...memberSteps(layout, observed, resize),
     { do: 'objects' },
     ...when(!facts.isNew || config.nodes.groups.length > 0, { do: 'nodes' }),
-    ...when(isRestored, { do: 'copy-volumes' }),
+    ...when(isRestored, { do: 'copy-volumes', mayBeEmpty: snapshot !== undefined }),
     ...when(!facts.isNew, { do: 'note-volumes' }),
   ];
   return { ...facts, steps };

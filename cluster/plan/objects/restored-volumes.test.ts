@@ -29,12 +29,12 @@ class OneVolumeCluster {
     return existsSync(this.folder) ? readFileSync(`${this.folder}/file`, 'utf8') : undefined;
   }
 
-  async up() {
+  async up(mayBeEmpty = false) {
     const list = async () => ({ items: [this.volume] });
     const patch = async (_name: string, _type: string, { metadata }: PersistentVolume) =>
       Object.assign(this.volume.metadata!.annotations!, metadata!.annotations);
     const client = { resource: () => ({ list, patch }) } as unknown as KubeClient;
-    await copyRestoredVolumes(client, this.layout, ignore, ignore);
+    await copyRestoredVolumes(client, this.layout, ignore, ignore, mayBeEmpty);
     await noteVolumeFolders(client, this.layout);
   }
 }
@@ -68,6 +68,17 @@ void t.test('after any copies and restores, a new cluster has the data of the cl
         t.equal(next.data, undefined, 'a backup does not bring back a deleted volume with another cluster’s data');
       }
     }
+  }
+});
+
+void t.test("a volume whose files are gone is empty only in a cluster from a test's snapshot", async (t) => {
+  const root = t.testdir();
+  const first = await firstCluster(`${root}/first`);
+  rmSync(first.layout.dataDir, { recursive: true });
+  for (const mayBeEmpty of [false, true]) {
+    const next = new OneVolumeCluster(`${root}/${mayBeEmpty}`, first.volume);
+    await next.up(mayBeEmpty);
+    t.equal(existsSync(next.folder), mayBeEmpty);
   }
 });
 

@@ -12,7 +12,7 @@ import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { persistentVolumes } from '../../../client/resources.ts';
 import { keyOf, type KubeClient } from '../../../client/types.ts';
-import { madeFileOf } from '../../../node/kubelet/volumes/local-volumes.ts';
+import { madeFileOf, makeVolumeFolder } from '../../../node/kubelet/volumes/local-volumes.ts';
 import { copyAsRoot } from '../../../node/namespaces/container-files.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
@@ -37,12 +37,13 @@ function isRunning(dataDir: string): boolean {
   }
 }
 
-/** Copies the files of restored volumes. If they are gone, the node reports the volume as missing. */
+/** Copies the files of restored volumes. If they are gone, a volume counts as missing, unless it `mayBeEmpty`. */
 export async function copyRestoredVolumes(
   client: KubeClient,
   layout: Layout,
   say: ReportProgress,
   copied: (from: string, ms: number) => void,
+  mayBeEmpty = false,
 ): Promise<void> {
   // A multi-machine cluster copied its volumes at its first start, before any machine joined. A volume outside this
   // data folder may now be in use by another machine that shares this disk.
@@ -54,7 +55,10 @@ export async function copyRestoredVolumes(
     const [, source] = /^(.*)\/(?:node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.exec(from) ?? [];
     if (source === undefined || source === layout.dataDir || basename(from) !== name) continue;
     const to = join(layout.volumesDir, name);
-    if (!existsSync(from)) continue;
+    if (!existsSync(from)) {
+      if (mayBeEmpty && !existsSync(to)) await makeVolumeFolder(to);
+      continue;
+    }
     if (existsSync(to)) say(`Volume ${name} uses its files in this cluster, not those in ${from}`);
     // if this cluster had the volume and deleted it, the other cluster's files are not the volume's latest data
     if (existsSync(to) || existsSync(madeFileOf(layout.volumesDir, name))) continue;

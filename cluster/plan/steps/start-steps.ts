@@ -164,10 +164,12 @@ export const nodes: StepKind = {
     unlessRefused('update the Node objects', () => ensureWantedNodes(client(), layout.config), say),
 };
 
-export const copyVolumes: StepKind = {
+/** `mayBeEmpty` is for a test's snapshot file, whose volumes were deleted with its temporary cluster. */
+export const copyVolumes: StepKind<{ mayBeEmpty: boolean }> = {
   text: () => 'copy any volumes of the restored backup that are missing here',
-  async perform(_, { layout, client, progress, say }) {
-    await copyRestoredVolumes(client(), layout, say, (from, ms) => progress('volume', `copied from ${from} `, ms));
+  async perform({ mayBeEmpty }, { layout, client, progress, say }) {
+    const copied = (from: string, ms: number): void => progress('volume', `copied from ${from} `, ms);
+    await copyRestoredVolumes(client(), layout, say, copied, mayBeEmpty);
     await untilAnswered(() => checkRestoredRanges(client(), layout, say));
   },
 };

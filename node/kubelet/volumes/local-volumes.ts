@@ -20,7 +20,7 @@ function maybeReadLink(link: string): string | undefined {
   }
 }
 
-async function makeVolumeFolder(path: string): Promise<void> {
+export async function makeVolumeFolder(path: string): Promise<void> {
   await makeFolder(path);
   await chmod(path, 0o777); // containers may run as any user
 }
