@@ -24,3 +24,17 @@ void t.test('list reads the records again only when their folder has changed', a
   await others.put({ name: 'c', image: 'sha256:3' });
   t.strictSame(names(await ours.list()), ['c'], 'the files are read again after another process adds one');
 });
+import t from 'tap';
+import { idsInUse, type ImageRecord } from './image-records.ts';
+
+void t.test('the successor of an image stays in use, also for a container of an older version', async (t) => {
+  const names: ImageRecord[] = [
+    { name: 'app:dev', image: 'new', isLoaded: true },
+    { name: 'tool:1', image: 'tool', isLoaded: true },
+    { name: 'db:1', image: 'db' },
+  ];
+  const usedBy = (use: Omit<ImageRecord, 'name'>): string[] => [...idsInUse([{ name: 'container', ...use }], names)];
+  t.strictSame(usedBy({ image: 'old', names: ['app:dev'] }), ['old', 'new']);
+  t.strictSame(usedBy({ image: 'old' }), ['old', 'new', 'tool']);
+  t.strictSame(usedBy({ image: 'new' }), ['new']);
+});

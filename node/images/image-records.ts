@@ -41,7 +41,10 @@ export const idsIn = (records: readonly ImageRecord[]): Set<string> => new Set(r
 /** Returns the images that containers run, and newer images with the same names, which containers use on restart. */
 export function idsInUse(uses: readonly ImageRecord[], names: readonly ImageRecord[]): Set<string> {
   const used = new Set(uses.flatMap((use) => use.names ?? []));
-  return idsIn([...uses, ...names.filter(({ name }) => used.has(name))]);
+  // older versions record no names. If such a container's image was replaced, any loaded image may be its successor
+  const named = idsIn(names.filter(({ name }) => !isDigest(name)));
+  const isUnsure = uses.some((use) => use.names === undefined && !named.has(use.image));
+  return idsIn([...uses, ...names.filter(({ name, isLoaded }) => used.has(name) || (isUnsure && isLoaded))]);
 }
 
 /** Stamps a load or pull that begins now. Other processes compare the stamp with theirs, so it uses the wall clock. */
