@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { ImageRecords } from './image-records.ts';
+import { idsInUse, ImageRecords, type ImageRecord } from './image-records.ts';
 
 const names = (records: readonly { readonly name: string }[]): string[] => records.map(({ name }) => name).sort();
 
@@ -24,8 +24,6 @@ void t.test('list reads the records again only when their folder has changed', a
   await others.put({ name: 'c', image: 'sha256:3' });
   t.strictSame(names(await ours.list()), ['c'], 'the files are read again after another process adds one');
 });
-import t from 'tap';
-import { idsInUse, type ImageRecord } from './image-records.ts';
 
 void t.test('the successor of an image stays in use, also for a container of an older version', async (t) => {
   const names: ImageRecord[] = [
