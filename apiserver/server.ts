@@ -231,7 +231,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   await server.listen().catch((error: unknown) => disconnect().then(() => Promise.reject(error as Error)));
   presence = createPresence({ client, storages, objects, ranges, options, log, enables }, host, server.port);
   storages.start();
-  const stopTasks = startTasks({ client, storages, objects, log }, services.features, enables);
+  const stopTasks = startTasks({ client, storages, objects, log }, gate, services.features, enables);
   const definitions = startDefinitions(storages, objects, gate, log);
   const started = hooks.run(objects);
   fairness.start(objects);
@@ -261,10 +261,11 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
 /** Starts the cluster-wide background tasks that every server runs. Returns a function to stop each task. */
 function startTasks(
   { client, storages, objects, log }: Pick<ServiceDependencies, 'client' | 'storages' | 'objects' | 'log'>,
+  gate: ChangeGate,
   features: Features,
   enables: ReturnType<typeof enablement>,
 ): (() => void)[] {
-  const tasks = [startCompactor(client, storages.prefix, log), startAddressRepairer({ client, storages, log })];
+  const tasks = [startCompactor(client, storages.prefix, log), startAddressRepairer({ client, storages, gate, log })];
   const hasCandidates = enables('coordination.k8s.io', 'v1beta1', 'leasecandidates');
   if (hasCandidates && features.has('CoordinatedLeaderElection')) {
     tasks.push(startElector({ storages, objects, clock: systemClock, log }));

@@ -2,8 +2,10 @@ import { setImmediate } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { ipAddress } from '../../../api/kinds/networking/ip-address.ts';
 import { service } from '../../../api/kinds/core/service.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { TestClock } from '../../../base/testing/test-clock.ts';
+import { ChangeGate } from '../../change-gate.ts';
 import { Storages } from '../../objects/storages.ts';
 import type { Operation } from '../../storage/etcd-client.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
@@ -46,7 +48,8 @@ async function start(t: Test, ...writes: Operation[][]) {
   for (const cache of caches) cache.start();
   await Promise.all(caches.map((cache) => cache.waitFor(0, Infinity)));
   clock.advance(3_600_000);
-  t.teardown(startAddressRepairer({ client, storages, clock, log: silentLog }));
+  const gate = new ChangeGate(storages, { catchUp: async () => {} }, systemClock);
+  t.teardown(startAddressRepairer({ client, storages, gate, clock, log: silentLog }));
   const repaired = async (): Promise<string[]> => {
     await setImmediate();
     clock.advance(180_000);
@@ -54,7 +57,7 @@ async function start(t: Test, ...writes: Operation[][]) {
     const { kvs } = await client.range({ key: '/registry/ip', rangeEnd: '/registry/services' });
     return kvs.map(({ key }) => key);
   };
-  return { write, repaired };
+  return { write, repaired, gate };
 }
 
 void t.test('the first check waits for the caches, but not for the next period', async (t) => {
@@ -88,4 +91,14 @@ void t.test('a node port that is newer than the cache of Services stays reserved
   const { write, repaired } = await start(t);
   await write(created(1).slice(-1));
   t.strictSame(await repaired(), keysOf(1).slice(-1));
+});
+
+void t.test('nothing is repaired while a snapshot is restored', async (t) => {
+  const { write, repaired, gate } = await start(t, created(1));
+  await gate.close();
+  await write([...keysOf(1).map((key) => ({ delete: { key } })), ...created(2).slice(1)]);
+  await write(created(3));
+  t.strictSame(await repaired(), [...keysOf(2), ...keysOf(3)].sort());
+  await gate.open(0);
+  t.strictSame(await repaired(), [keysOf(1)[0], ...keysOf(3)]);
 });

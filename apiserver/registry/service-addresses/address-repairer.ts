@@ -2,6 +2,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
 import { service } from '../../../api/kinds/core/service.ts';
 import { ipAddress } from '../../../api/kinds/networking/ip-address.ts';
+import { StatusError } from '../../../api/meta/status.ts';
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
@@ -24,6 +25,8 @@ const deletionDelayMs = 1_000;
 export interface AddressRepairerOptions {
   readonly client: EtcdClient;
   readonly storages: { readonly prefix: string; of(entry: ResourceEntry): Storage };
+  /** a restore writes Services and their reservations separately, so nothing may be repaired meanwhile */
+  readonly gate?: { newPass(): (write: () => Promise<void>) => Promise<void> };
   readonly clock?: Clock;
   readonly log: Log;
 }
@@ -55,7 +58,7 @@ async function releaseNodePorts({ client, storages, log }: AddressRepairerOption
  * ports. Runs in each API server.
  */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
-  const { client, storages, clock = systemClock, log } = options;
+  const { client, storages, gate, clock = systemClock, log } = options;
   const services = storages.of(service).store.cache;
   const addresses = storages.of(ipAddress).store.cache;
   let unsubscribe: (() => void) | undefined;
@@ -86,6 +89,9 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
         checkSoon();
       },
     });
+    await (gate?.newPass()(repairAll) ?? repairAll());
+  };
+  const repairAll = async (): Promise<void> => {
     const all = [objectsOf(services) as Service[], objectsOf(addresses) as IPAddress[]] as const;
     const repairs = planRepairs(...all, clock.nowMs()).filter((each) => each.service !== undefined || hasAll(services));
     for (const repair of repairs.map(prepare)) await repair();
@@ -95,7 +101,10 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
   const run = (): void => {
     cancelCheck?.();
     cancelCheck = undefined;
-    check().catch((error: unknown) => log.warn({ err: error }, 'could not repair addresses; trying again later'));
+    check().catch((error: unknown) => {
+      if (error instanceof StatusError && error.code === 409) checkSoon(); // the gate is closed
+      else log.warn({ err: error }, 'could not repair addresses; trying again later');
+    });
   };
 
   const stopPeriod = clock.every(periodMs, run);
