@@ -7,6 +7,7 @@ import {
   Cluster,
   PeerNetwork,
   changeCluster,
+  describeMember,
   healReplicas,
   onReservedPorts,
   withChoices,
@@ -293,6 +294,11 @@ export class ChaosCluster {
   /** Resolves with true if the process ends within `timeoutMs`. */
   ended(name: string, timeoutMs: number): Promise<boolean> {
     return pollUntil(() => !this.isRunning(name), timeoutMs, endPollMs);
+  }
+
+  /** True if the replica's store answers. It does so only after it has read its files. */
+  async answers(name: string): Promise<boolean> {
+    return (await describeMember(this.layout, this.place(name)).catch(() => undefined)) !== undefined;
   }
 
   /** Returns the last lines that the component has logged since its latest start. */

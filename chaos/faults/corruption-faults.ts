@@ -25,10 +25,9 @@ import { callMember, describeMember } from '../../cluster/cluster.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { until } from '../waits.ts';
 
-/** How long to wait for a member to exit after it was started with a damaged file. */
-const refusalMs = 30_000;
-/** If a member still runs this long after its start, we conclude that it does not need the damaged file. */
-const acceptanceMs = 2000;
+/** How long a member that was started with a damaged file has to exit or to answer. */
+const startMs = 60_000;
+const putMs = 2000;
 /** The time limit for writing until a member needs a snapshot. */
 const lagMs = 30_000;
 /** How long to wait for that snapshot. None comes if the leader keeps its log for the recipient of an earlier one. */
@@ -74,7 +73,7 @@ async function writePastSnapshots({ cluster, victims }: InjectionContext): Promi
       await callMember(cluster.layout, place, async (client) => {
         // one after another, because concurrent writes share an entry
         for (let index = member.commitIndex; index <= wantedIndex!; index++)
-          await callEtcd(client, 'KV/Put', { key: bytesOf('filler') }, acceptanceMs);
+          await callEtcd(client, 'KV/Put', { key: bytesOf('filler') }, putMs);
       }).catch(() => {}); // the leader may have changed
     }
     return false;
@@ -103,7 +102,7 @@ async function killBeforeSnapshotLoad(injection: InjectionContext, victim: strin
 async function damageStopped(
   injection: InjectionContext,
   folder: 'wal' | 'snap',
-  damage: (victim: string, file: string) => Injected,
+  damage: (file: string, victim: string) => Injected,
 ): Promise<Injected> {
   const { cluster } = injection;
   const victim = victimOf(injection);
@@ -114,11 +113,19 @@ async function damageStopped(
     await cluster.kill(victim);
   }
   try {
-    return damage(victim, newest(dir, `.${folder}`));
+    return damage(newest(dir, `.${folder}`), victim);
   } catch (error) {
     cluster.start(victim);
     throw error;
   }
+}
+
+/** Starts a member with a damaged file. Resolves with true if it exits, and with false if it answers or hangs. */
+async function refusesToStart({ cluster }: InjectionContext, victim: string): Promise<boolean> {
+  cluster.start(victim);
+  cluster.expectEnd(victim);
+  await until(() => !cluster.isRunning(victim) || cluster.answers(victim), startMs);
+  return !cluster.isRunning(victim);
 }
 
 interface Damage {
@@ -133,17 +140,13 @@ interface Damage {
  * Starts the member with the damaged file, and checks that it exits and logs the file and offset. Then undoes the
  * damage and restarts the member. If the check fails, returns a description of the problem.
  */
-async function healDamaged(
-  { cluster }: InjectionContext,
-  victim: string,
-  file: string,
-  { what, undo, isNeeded }: Damage,
-) {
-  cluster.start(victim);
-  cluster.expectEnd(victim);
-  const refused = await cluster.ended(victim, isNeeded ? refusalMs : acceptanceMs);
+export async function healDamaged(injection: InjectionContext, file: string, { what, undo, isNeeded }: Damage) {
+  const { cluster } = injection;
+  const victim = victimOf(injection);
+  const refused = await refusesToStart(injection, victim);
   const logTail = cluster.logTail(victim, 20);
-  if (existsSync(file)) undo();
+  // a member that runs without the file may already have a sound one of the same name from its leader
+  if ((refused || isNeeded) && existsSync(file)) undo();
   if (!refused) {
     cluster.forgiveEnd(victim);
     return isNeeded ? `${victim} started from ${file} though ${what}` : undefined;
@@ -175,21 +178,19 @@ function flipInLog(injection: InjectionContext, file: string): ReturnType<typeof
 }
 
 export const flippedLog: Inject = (injection) =>
-  damageStopped(injection, 'wal', (victim, file) => {
+  damageStopped(injection, 'wal', (file) => {
     const { detail, undo } = flipInLog(injection, file);
-    return { detail, heal: () => healDamaged(injection, victim, file, { what: flipped, undo, isNeeded: true }) };
+    return { detail, heal: () => healDamaged(injection, file, { what: flipped, undo, isNeeded: true }) };
   });
 
 /** Damages the write-ahead log and does not restore it, so the replica must join as a new member. */
 export const lastingDamage: Inject = async (injection) => {
   const { cluster } = injection;
   if (cluster.runsOtherVersion(victimOf(injection))) throw new NotNowError('the --mix-with version might lack healing');
-  return damageStopped(injection, 'wal', (victim, file) => ({
+  return damageStopped(injection, 'wal', (file, victim) => ({
     detail: flipInLog(injection, file).detail,
     heal: async () => {
-      cluster.start(victim);
-      cluster.expectEnd(victim);
-      if (!(await cluster.ended(victim, refusalMs))) return `${victim} started from ${file} though ${flipped}`;
+      if (!(await refusesToStart(injection, victim))) return `${victim} started from ${file} though ${flipped}`;
       const deadline = systemClock.monotonicMs() + healingMs;
       for (;;) {
         const obstacle = await cluster.heal(victim).catch(messageOf);
@@ -207,9 +208,9 @@ export const lastingDamage: Inject = async (injection) => {
  * may start.
  */
 export const flippedSnapshot: Inject = (injection) =>
-  damageStopped(injection, 'snap', (victim, file) => {
+  damageStopped(injection, 'snap', (file) => {
     const { detail, undo } = flipAt(injection, file, Math.floor(injection.scheduled.strength * statSync(file).size));
-    return { detail, heal: () => healDamaged(injection, victim, file, { what: flipped, undo, isNeeded: false }) };
+    return { detail, heal: () => healDamaged(injection, file, { what: flipped, undo, isNeeded: false }) };
   });
 
 /**
@@ -217,21 +218,20 @@ export const flippedSnapshot: Inject = (injection) =>
  * durable.
  */
 export const tornSnapshot: Inject = (injection) =>
-  damageStopped(injection, 'snap', (victim, file) => {
+  damageStopped(injection, 'snap', (file) => {
     const bytes = readFileSync(file);
     const kept = Math.floor(injection.scheduled.strength * bytes.length);
     truncateSync(file, kept);
-    // 'r+' overwrites without truncating first, because the member may be reading the file
-    const undo = (): void => writeFileSync(file, bytes, { flag: 'r+' });
+    const undo = (): void => writeFileSync(file, bytes);
     return {
       detail: `${kept} of ${bytes.length} bytes of ${basename(file)} are left`,
-      heal: () => healDamaged(injection, victim, file, { what: 'it is truncated', undo, isNeeded: false }),
+      heal: () => healDamaged(injection, file, { what: 'it is truncated', undo, isNeeded: false }),
     };
   });
 
 /** Leaves an incomplete record, as a crash during a write does. The member must repair its log without help. */
 export const tornLog: Inject = (injection) =>
-  damageStopped(injection, 'wal', (victim, file) => {
+  damageStopped(injection, 'wal', (file, victim) => {
     const bytes = readFileSync(file);
     if (bytes.length < segmentHeaderBytes + recordHeaderBytes) throw new NotNowError(`${file} is too short`);
     const record = recordHeaderBytes + bytes.readUInt32LE(segmentHeaderBytes + 4);
