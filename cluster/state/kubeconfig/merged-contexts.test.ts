@@ -1,9 +1,11 @@
 import {
+  cpSync,
   existsSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -54,6 +56,19 @@ void t.test('a merged kubeconfig context gets renewed certificates, and is remov
   t.match(readFileSync(file, 'utf8'), /current-context: second/);
   t.strictSame(await removeMerged(other), []);
   t.notMatch(readFileSync(file, 'utf8'), 'https://127');
+});
+
+void t.test('a context belongs to a moved data folder, but not to a copy', async (t) => {
+  const original = await cluster('original', 7000);
+  const file = join(dir, 'home', 'of-original');
+  await mergeKubeconfig(original, { file });
+  cpSync(original.dataDir, join(dir, 'copy'), { recursive: true });
+  await removeMerged(await cluster('copy', 7000));
+  t.match(readFileSync(file, 'utf8'), '127.0.0.1:7000');
+  renameSync(original.dataDir, join(dir, 'moved'));
+  await mergeKubeconfig(await cluster('original', 8000), { file, context: 'new' });
+  await removeMerged(await cluster('moved', 7000));
+  t.strictSame(readFileSync(file, 'utf8').match(/127.0.0.1:\d+/g), ['127.0.0.1:8000']);
 });
 
 void t.test('kubeconfigPaths matches kubectl, and placeToWrite picks the first existing file', (t) => {

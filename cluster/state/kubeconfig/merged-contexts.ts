@@ -26,12 +26,23 @@ interface MergedContext {
   readonly name: string;
 }
 
+interface MergeRecord extends MergedContext {
+  /** the `mergedFile` to which the record was first written; older releases did not record it */
+  readonly listedIn?: string;
+}
+
 const lockTimeoutMs = 5000;
 const lockPauseMs = 100;
 
-function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
-  // `mergedFile` lists these contexts. If it is damaged, it counts as empty, and they are neither renewed nor removed
-  return (maybeReadJson(mergedFile) ?? []) as MergedContext[];
+/** A damaged list counts as empty, so its contexts are neither renewed nor removed. */
+const recordsIn = (list: string) => (maybeReadJson(list) ?? []) as MergeRecord[];
+
+/** In a copy of a data folder, this leaves out the contexts that the original still has. */
+function mergedInto({ mergedFile }: Layout): readonly MergeRecord[] {
+  const isCopied = ({ file, name, listedIn = mergedFile }: MergeRecord): boolean =>
+    recordsIn(listedIn).some((other) => other.file === file && other.name === name) &&
+    !isSameFile(listedIn, mergedFile);
+  return recordsIn(mergedFile).filter((record) => !isCopied(record));
 }
 
 async function changeWhenUnlocked(file: string, change: (source: string) => string): Promise<boolean> {
@@ -72,7 +83,8 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   }
   await changeWhenUnlocked(file, (source) => mergeEntry(source, entry));
   const rest = mergedInto(layout).filter((known) => known.file !== file || known.name !== name);
-  writeWholeSync(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
+  const records = [...rest, { file, name, listedIn: layout.mergedFile }];
+  writeWholeSync(layout.mergedFile, `${JSON.stringify(records, null, 2)}\n`);
   return { file, name };
 }
 
