@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, utimesSync } from 'node:fs';
+import { appendFileSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
@@ -80,6 +80,8 @@ void t.test('a file that replicas read only at their start counts as edited unti
     const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir });
     for (const { name } of layout.replicas) noteStart(layout, name, process.pid, 0);
     utimesSync(file, index, index);
+    t.strictSame(editedFiles(layout.config, layout), [], 'the same content is no edit');
+    writeFileSync(file, String(index));
     for (const { name } of layout.replicas) {
       t.strictSame(editedFiles(layout.config, layout), edited, source);
       noteStart(layout, name, process.pid, 0);

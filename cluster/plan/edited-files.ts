@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { fileTimesOf, oldSettingsOf, stateOf } from '../processes/processes.ts';
+import { fileHashesOf, oldSettingsOf, stateOf } from '../processes/processes.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
-import { startFileTimes } from '../state/config/start-files.ts';
+import { startFileHashes } from '../state/config/start-files.ts';
 import { hasOldConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 
@@ -17,11 +17,11 @@ function isKubeletFileEdited(config: ClusterConfig, existing: Layout): boolean {
 
 /** Returns the files that were edited after a running component read them. plan.ts reports edits of cluster.yaml. */
 export function editedFiles(config: ClusterConfig, existing: Layout): string[] {
-  const timesAtStarts = existing.replicas
+  const atStarts = existing.replicas
     .filter(({ name }) => stateOf(existing, name).state !== 'stopped')
-    .map(({ name }) => fileTimesOf(existing, name));
-  const ofReplicas = Object.entries(startFileTimes(config))
-    .filter(([path, time]) => timesAtStarts.some((times) => path in times && times[path] !== time))
+    .map(({ name }) => fileHashesOf(existing, name));
+  const ofReplicas = Object.entries(startFileHashes(config))
+    .filter(([path, hash]) => atStarts.some((hashes) => path in hashes && hashes[path] !== hash))
     .map(([path]) => path);
   return isKubeletFileEdited(config, existing) ? [...ofReplicas, config.nodes.kubeletConfig] : ofReplicas;
 }

@@ -19,7 +19,7 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { version } from '../../base/version.ts';
 import { spawn } from '../../base/system/spawn.ts';
-import { startFileTimes, type FileTimes } from '../state/config/start-files.ts';
+import { startFileHashes, type FileHashes } from '../state/config/start-files.ts';
 import { ownBuild, ownProgram } from '../../base/own-program.ts';
 import { undefinedIfMissing } from '../../base/files/is-missing.ts';
 import { undefinedUnlessShortage } from '../../base/system/shortage.ts';
@@ -49,8 +49,8 @@ interface RunFile extends RecordedProcess {
   readonly hasNoClients?: boolean;
   /** the old values of the cluster.yaml keys that have changed since the process started */
   readonly oldSettings?: KeyValues;
-  /** the result of `startFileTimes` when the process started */
-  readonly fileTimes?: FileTimes;
+  /** the result of `startFileHashes` when the process started */
+  readonly fileHashes?: FileHashes;
 }
 
 export type RunState = 'running' | 'paused' | 'stopped';
@@ -255,7 +255,7 @@ export function noteStart(
       restarts,
       build,
       version: build && version,
-      fileTimes: startFileTimes(layout.config),
+      fileHashes: startFileHashes(layout.config),
     };
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
@@ -283,8 +283,8 @@ export function noteAborted(layout: Layout, component: string): void {
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
   readRun(layout, component)?.oldSettings ?? {};
 
-export const fileTimesOf = (layout: Layout, component: string): FileTimes =>
-  readRun(layout, component)?.fileTimes ?? {};
+export const fileHashesOf = (layout: Layout, component: string): FileHashes =>
+  readRun(layout, component)?.fileHashes ?? {};
 
 /** Records the old values of changed settings in each run file: a component uses them until it restarts. */
 export function noteOldSettings(layout: Layout, replaced: KeyValues): void {

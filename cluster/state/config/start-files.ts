@@ -1,4 +1,5 @@
-import { existsSync, statSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { goBoolean } from '../../../base/text/go-flag-values.ts';
 import type { ClusterConfig } from './config-schema.ts';
@@ -16,16 +17,24 @@ const apiServerFlags = [
   'token-auth-file',
 ];
 
-/** Modification times in ms, by path. */
-export type FileTimes = Readonly<Record<string, number>>;
+/** Hashes of the files' contents, by path. */
+export type FileHashes = Readonly<Record<string, string>>;
 
-/** Returns the times of the files that cluster.yaml names and that a replica reads only at its start. */
-export function startFileTimes({ flags, otlp, schedulerConfig, cloud }: ClusterConfig): FileTimes {
+function hashEntry(path: string): [string, string][] {
+  try {
+    // reading a pipe would use up its content
+    return statSync(path).isFile() ? [[path, hash('sha256', readFileSync(path))]] : [];
+  } catch {
+    return []; // the replica reports a file that it cannot read
+  }
+}
+
+/** Returns the hashes of the files that cluster.yaml names and that a replica reads only at its start. */
+export function startFileHashes({ flags, otlp, schedulerConfig, cloud }: ClusterConfig): FileHashes {
   const apiServer = flags['kube-apiserver'];
   const reloadsKeys = goBoolean(String(apiServer['encryption-provider-config-automatic-reload']));
   const names = reloadsKeys ? apiServerFlags : [...apiServerFlags, 'encryption-provider-config'];
   const ofFlags = [...names.map((name) => apiServer[name]), flags['kube-scheduler']['config']];
   const paths = [...ofFlags.flatMap((value) => value ?? []), otlp.auditPolicy, schedulerConfig, cloud];
-  const existing = paths.filter((path) => isAbsolute(path) && existsSync(path));
-  return Object.fromEntries(existing.map((path) => [path, statSync(path).mtimeMs]));
+  return Object.fromEntries(paths.filter(isAbsolute).flatMap(hashEntry));
 }
