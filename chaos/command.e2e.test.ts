@@ -45,6 +45,8 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   let output = '';
   waiting.stdout?.on('data', (text) => (output += text));
   await eventually('it names the command', () => output.includes('no more faults; waiting for sh to exit'), 120_000);
+  const second = await kuorum(['chaos', '--data-dir', cluster.dataDir, ...long.slice(0, -3), 'true'], 120_000);
+  t.match(second.stderr, 'another chaos run');
   writeFileSync(join(report, 'end'), '');
   t.strictSame(await exited, [0, null]);
   t.notMatch(output, /recovers/, 'without a fault, no recovery was tried');

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
-import { ignoreOutputErrors, print } from '../../base/print.ts';
+import { ignoreOutputErrors, notice, print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { checkCommand } from '../../base/system/check-command.ts';
 import { killDescendantsOnExit } from '../../base/system/kill-descendants.ts';
@@ -22,6 +22,7 @@ import { scenarioText } from '../../chaos/scenario/read-scenario.ts';
 import { hasFaultOf, hasNeed } from '../../chaos/scenario/scenario.ts';
 import { readableErrorText } from '../../cluster/process.ts';
 import { manifestFilesAt } from '../../library/read-manifests.ts';
+import { DataDirLockedError, lockDataDir } from '../../raft/runtime/disk/data-dir-lock.ts';
 import { colors as pc } from '../colors.ts';
 import { refuseFlags, scenarioNameOf, settingsOf, type ChaosFlags, type ChaosSettings } from './chaos-options.ts';
 import { couldNotRun, refuse } from './fault-flags.ts';
@@ -48,9 +49,23 @@ function report({ result, history }: ChaosOutcome, { report: dir, junit }: Chaos
     print(`To look into the cluster: ${commandName()} replay ${shellQuote(result.recording)}`);
 }
 
+/** Claims the user's cluster until this process exits. */
+async function warnOfOtherRun({ layout }: ChaosCluster): Promise<void> {
+  await lockDataDir(layout.runDir).catch((error: unknown) => {
+    if (!(error instanceof DataDirLockedError)) return;
+    notice(
+      `another chaos run (process ${error.pid}) uses this cluster. Each run may report the other's faults as failures`,
+    );
+  });
+}
+
 async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: AbortSignal): Promise<ChaosCluster> {
   const { newCluster, scenario, replicas } = settings;
-  if (newCluster === undefined) return ChaosCluster.open(resolve(flags.dataDir!), progress);
+  if (newCluster === undefined) {
+    const cluster = ChaosCluster.open(resolve(flags.dataDir!), progress);
+    await warnOfOtherRun(cluster);
+    return cluster;
+  }
   const dataDir = flags.dataDir === undefined ? temporaryFolder() : resolve(flags.dataDir);
   progress(
     `starting a new cluster in ${dataDir}${newCluster.nodes > 0 ? `, with the runtime ${newCluster.runtime}` : ''}`,
