@@ -12,7 +12,7 @@ import {
   refuseSingleProcess,
   stateOf,
 } from '../../cluster/cluster.ts';
-import { namesPortOf, serviceUrls, unavailableReasonOf, nodesOf } from '../../cluster/services.ts';
+import { closedNodePorts, namesPortOf, serviceUrls, unavailableReasonOf, nodesOf } from '../../cluster/services.ts';
 import { loadState, refuseRoot, type Layout } from '../../cluster/files.ts';
 import { closest } from '../../base/text/suggest.ts';
 import { balancerOutage } from './balancer-outage.ts';
@@ -65,6 +65,9 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     throw new UserError(
       `Service ${namespace}/${name} has no TCP port, and only TCP ports are reachable from this machine`,
     );
+  }
+  for (const { address, why } of await closedNodePorts(layout)) {
+    if (urls.some((each) => each.endsWith(address))) notice(`${address} does not lead to the Service, because ${why}`);
   }
   return { urls, note: silence?.text };
 }

@@ -86,7 +86,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     const rows = usageRows(history, present, of);
     if (isJson) print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
-    else notice('no usage data yet; nodes measure usage every 15 s');
+    else notice('no usage data yet; nodes measure usage every 15 s, and a replay has none');
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw new UserError(`cannot read the resource usage: ${messageOf(error)}${refusedAdvice(error)}`, 1, {

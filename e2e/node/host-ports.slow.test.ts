@@ -1,5 +1,6 @@
 /** Users can reach the Services of real pods from this machine. */
 import { Resolver } from 'node:dns/promises';
+import { createServer } from 'node:net';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
@@ -56,6 +57,13 @@ else {
       await eventually(`the NodePort answers at ${address}`, () => answers(nodePort, address));
 
     t.equal(await cluster.run('url', 'hello'), `http://127.0.0.1:${nodePort}\n`);
+    const takenPort = nodePort === 30_001 ? 30_002 : 30_001;
+    const holder = createServer().listen(takenPort, '127.0.0.1');
+    t.teardown(() => holder.close());
+    await kubectl(`create service nodeport taken --tcp=80 --node-port=${takenPort}`);
+    await eventually('url warns of a NodePort that another program holds', async () =>
+      (await cluster.tryRun('url', 'taken')).stderr.includes('does not lead to the Service, because another program'),
+    );
     await kubectl('expose deployment hello --name=inner --port=80 --target-port=8080');
     const inner = (await cluster.run('url', 'service/inner')).trim();
     t.match(inner, /^http:\/\/inner\.default\.localhost:\d+$/);

@@ -29,9 +29,7 @@ const cases: Case[] = [
     services: [service('web', 'NodePort', [port(80, 30080)])],
     refused: { 30080: 'EADDRINUSE' },
     listen: ['30080'],
-    warnings: [
-      'web PortInUse: NodePort 30080 does not answer at 127.0.0.1: another program on this machine uses the port',
-    ],
+    warnings: ['web PortInUse: NodePort 30080 does not answer at 127.0.0.1: another program or Service uses the port'],
   },
   {
     name: 'an SCTP NodePort',
@@ -62,8 +60,8 @@ const cases: Case[] = [
     refusedAtNodes: { 30080: 'EADDRINUSE', 30081: 'EADDRINUSE' },
     listen: ['30080', '30081'],
     warnings: [
-      'web PortInUse: NodePort 30080 does not answer at the ExternalIP of each node: another program on this machine uses the port',
-      'web PortInUse: NodePort 30081 does not answer at 127.0.0.1: another program on this machine uses the port',
+      'web PortInUse: NodePort 30080 does not answer at the ExternalIP of each node: another program or Service uses the port',
+      'web PortInUse: NodePort 30081 does not answer at 127.0.0.1: another program or Service uses the port',
     ],
   },
   {

@@ -77,8 +77,8 @@ const notSctp: Problem = {
   text: 'only TCP and UDP ports can be opened on this machine',
 };
 
-function problemOf(code: string): Problem {
-  if (code === 'EADDRINUSE') return { reason: 'PortInUse', text: 'another program on this machine uses the port' };
+export function problemOf(code: string): Problem {
+  if (code === 'EADDRINUSE') return { reason: 'PortInUse', text: 'another program or Service uses the port' };
   if (code === 'EACCES' || code === 'EPERM') {
     return { reason: 'PortNotPermitted', text: 'this machine lets only root open the port' };
   }

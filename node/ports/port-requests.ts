@@ -10,7 +10,8 @@ export const ownerOfNodes = 'nodes';
 export interface PortRequest {
   /** a request replaces the ports of the previous one with the same owner; absent for the NodePorts at 127.0.0.1 */
   readonly owner?: string;
-  readonly ports: readonly HostPort[];
+  /** if absent, the request changes nothing, and the answer lists the NodePorts that were last refused */
+  readonly ports?: readonly HostPort[] | undefined;
 }
 
 /** The line of JSON that answers a `PortRequest`. */
@@ -33,7 +34,7 @@ export class PortRequests {
   }
 
   /** Resolves when the wanted ports are open or refused, and the owner's other ports are closed. */
-  ask(ports: readonly HostPort[], owner?: string): Promise<RefusedPorts> {
+  ask(ports?: readonly HostPort[], owner?: string): Promise<RefusedPorts> {
     const answer = this.#last.then(() => this.#ask({ ports, ...(owner !== undefined && { owner }) }));
     this.#last = answer.catch(() => {});
     return answer;

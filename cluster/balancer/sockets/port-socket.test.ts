@@ -60,6 +60,7 @@ void t.test(
 
     const refused = await client.ask([first, taken, reserved].map((port) => ({ port, to })));
     t.strictSame(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
+    t.strictSame(await client.ask(), refused, 'a request without ports changes nothing');
     t.equal(await responseAt(first), 'hello');
     if (hasIpv6Loopback) t.equal(await responseAt(first, '::1'), 'hello', 'also over IPv6');
     t.strictSame(await client.ask([{ port: second, to }]), {});

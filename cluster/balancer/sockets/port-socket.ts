@@ -56,6 +56,7 @@ class OpenPorts {
   readonly #portsMax: number;
   readonly #ports = new Map<string, OpenPort>();
   readonly #connections = new Set<Socket>();
+  #refusedNodePorts: PortAnswer = { refused: {} };
 
   constructor(options: PortSocketOptions, max: number) {
     this.#options = options;
@@ -67,6 +68,7 @@ class OpenPorts {
    * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
+    if (wanted === undefined) return this.#refusedNodePorts;
     const kept = new Map(wanted.map((port) => [portKeyOf(port), port]));
     for (const [key, open] of this.#ports) {
       // a UDP client never reconnects, so end the flows to a former target
@@ -81,6 +83,7 @@ class OpenPorts {
       const code = await this.#ensure(port, owner);
       if (code !== undefined) refused[portId(port)] = code;
     }
+    if (owner === '') this.#refusedNodePorts = { refused };
     return { refused };
   }
 

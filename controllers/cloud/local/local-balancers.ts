@@ -5,7 +5,7 @@ import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts'
 import { messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
 import { ownerAtLocalhost, planBalancerPorts } from '../../../node/ports/plan-balancer-ports.ts';
-import { portId, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
+import { portId, problemOf, type HostPort, type RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { LoadBalancers, ProviderContext } from '../provider.ts';
 import { balancerAddress, isForeign } from './addresses.ts';
 import { balancerStatus, nextPorts, type OpenPort } from './open-ports.ts';
@@ -26,13 +26,6 @@ export interface LocalBalancersOptions extends ProviderContext {
 
 const retryMs = 1000;
 const localhostRetryMs = 10_000;
-
-const whyText = (code: string | undefined): string => {
-  if (code === 'EACCES' || code === 'EPERM') return 'this machine lets only root open the port';
-  return code === 'EADDRINUSE'
-    ? 'another program on this machine uses the port'
-    : `the port could not be opened: ${code}`;
-};
 
 /**
  * Gives each Service an address of its own on this machine. Connections to that address go to a node, whose Service
@@ -106,7 +99,7 @@ export class LocalBalancers implements LoadBalancers {
     do {
       open = nextPorts(service, address, refused, open);
       if (open === undefined) {
-        const list = Object.entries(codes).map(([port, code]) => `port ${port}: ${whyText(code)}`);
+        const list = Object.entries(codes).map(([port, code]) => `port ${port}: ${problemOf(code).text}`);
         throw new Error(`no port could be opened at ${address} (${list.join('; ')})`);
       }
       const ports = open.map(({ listen }) => listen);
@@ -118,7 +111,7 @@ export class LocalBalancers implements LoadBalancers {
     } while (Object.keys(refused).length > 0);
     for (const { of, listen } of open) {
       if (of.port === listen.port) continue;
-      const why = whyText(codes[of.port]);
+      const why = problemOf(codes[of.port] ?? 'EADDRINUSE').text;
       const text = `port ${of.port} opens at ${address}:${listen.port}, because ${why}`;
       this.#options.warn(service, 'PortMoved', text);
     }
