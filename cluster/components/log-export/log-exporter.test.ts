@@ -212,7 +212,7 @@ void t.test('only 429, 502, 503 and 504 are retried (OTLP, "Retryable Response C
   t.end();
 });
 
-void t.test('each warning about refused records gives the reason, also a delayed warning', async (t) => {
+void t.test('each warning about refused records gives the reason, and a stop reports the rest', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ logs: { 'front.log': 'a\n' } }) });
   const warnings: object[] = [];
   const abort = new AbortController();
@@ -225,8 +225,7 @@ void t.test('each warning about refused records gives the reason, also a delayed
     progress: { logs: {}, events: 0 },
     save: () => (requests === 1 ? appendFileSync(join(layout.logDir, 'front.log'), 'b\n') : abort.abort()),
     log: { ...silentLog, warn: (fields) => void warnings.push(fields) },
-    // a minute passes after the second refusal
-    clock: { ...systemClock, monotonicMs: () => (abort.signal.aborted ? 60_000 : 0) },
+    clock: { ...systemClock, monotonicMs: () => 0 },
   }).run(abort.signal);
   t.strictSame(
     warnings,

@@ -91,6 +91,7 @@ export class LogExporter {
     }
     while (await this.#round(end.signal));
     cancel();
+    this.#warn(0);
   }
 
   /** Exports one batch. Returns true if more lines are waiting to be exported. */
@@ -217,11 +218,11 @@ export class LogExporter {
     log.warn({ error: messageOf(error) }, 'cannot read a log for the export; retrying');
   }
 
-  /** Warns about lost logs, at most once a minute, because these warnings are exported too. */
-  #warn(): void {
+  /** Warns about lost logs, at most once in `everyMs`, because these warnings are exported too. */
+  #warn(everyMs = warnAgainMs): void {
     const { clock, log } = this.#options;
     const { records, bytes, parts } = this.#lost;
-    if (records + bytes + parts === 0 || clock.monotonicMs() - this.#warnedMs < warnAgainMs) return;
+    if (records + bytes + parts === 0 || clock.monotonicMs() - this.#warnedMs < everyMs) return;
     this.#warnedMs = clock.monotonicMs();
     log.warn(
       { ...this.#lost, ...(records > 0 && this.#why && { why: this.#why }) },
