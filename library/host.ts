@@ -22,7 +22,15 @@ import {
   withClusterLock,
 } from '../cluster/cluster.ts';
 import type { Plan, RunOptions } from '../cluster/cluster.ts';
-import { everyPlace, findState, hasCluster, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import {
+  everyPlace,
+  findState,
+  hasCluster,
+  hasOwnStore,
+  layoutOf,
+  parseClusterConfig,
+  saveState,
+} from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
   Snapshots,
@@ -46,6 +54,7 @@ import type { ObjectRequest } from './testkit/messages.ts';
 import { ObjectServer } from './testkit/object-server.ts';
 import type { Manifest, ScaleOptions } from './types.ts';
 
+const settleWithinMs = 1000;
 const leaderWithinMs = 30_000;
 const pollMs = 20;
 /** Each `apply` opens its own connection. Hundreds of TLS handshakes at once would time out on a busy machine. */
@@ -163,7 +172,7 @@ class HostedCluster implements HostCalls {
     return this.#objects.answer(request);
   }
 
-  advanceClock(duration: unknown): Promise<void> {
+  async advanceClock(duration: unknown): Promise<void> {
     if (this.#processes !== undefined)
       throw new UserError(
         'only a cluster in a single process has a clock to advance: it needs one replica, simulated nodes, ' +
@@ -174,8 +183,9 @@ class HostedCluster implements HostCalls {
     if (ms === undefined) throw new UserError(`${given} is not a duration such as 90s, 1h30m or 720h`);
     if (wallClockAheadMs() + ms > advanceMsMax)
       throw new UserError(`${given} is too long: the clock advances by at most 1000 years`);
+    // otherwise the controllers would see the latest changes, and the previous jump, only after this jump
+    if (hasOwnStore(this.#createdLayout.config)) await this.#snapshots.untilQuiet(settleWithinMs);
     advanceWallClock(ms);
-    return Promise.resolve();
   }
 
   async takeSnapshot(): Promise<number> {

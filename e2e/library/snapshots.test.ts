@@ -152,6 +152,18 @@ void t.test('a new cluster begins with a saved snapshot', async (t) => {
     letTimePass(t, cluster, client),
   );
 
+  await t.test('controllers react between jumps of the clock', async () => {
+    const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'app', command: ['true'] }] } };
+    const jobTemplate = { metadata: { labels: { of: 'hourly' } }, spec: { template } };
+    const spec = { schedule: '@hourly', successfulJobsHistoryLimit: 100, jobTemplate };
+    await cluster.apply({ apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'hourly' }, spec });
+    for (let hour = 0; hour < 10; hour++) await cluster.clock.advance('1h');
+    const runs = () => client.resource(jobs).list({ labelSelector: 'of=hourly' });
+    // an overloaded machine may merge some jumps
+    await eventually('most runs have a Job', async () => (await runs()).items.length >= 5);
+    await cluster.patch('cronjob/hourly', { spec: { suspend: true } });
+  });
+
   await t.test('after clock.advance, new events are kept, and autoscalers have waited', async (t) => {
     const labels = { app: 'timed' };
     const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '100m' } } }];

@@ -61,7 +61,7 @@ export class Snapshots {
   async take(controllers: readonly string[]): Promise<StoredState> {
     const running = chosenControllers(controllers, controllerNames);
     await pollUntil(() => this.#hasStarted(running), startedWithinMs, pollMs);
-    await this.#untilQuiet();
+    await this.untilQuiet(quietWithinMs);
     return readState(this.#store);
   }
 
@@ -125,7 +125,8 @@ export class Snapshots {
     return true;
   }
 
-  async #untilQuiet(): Promise<void> {
+  /** Waits until the controllers have settled, but no longer than `withinMs`. */
+  async untilQuiet(withinMs: number): Promise<void> {
     const beganMs = systemClock.monotonicMs();
     let changedMs = beganMs;
     let last = 0;
@@ -136,7 +137,7 @@ export class Snapshots {
         changedMs = nowMs;
         last = revision;
       }
-      if (nowMs - changedMs >= quietMs || nowMs - beganMs >= quietWithinMs) return;
+      if (nowMs - changedMs >= quietMs || nowMs - beganMs >= withinMs) return;
       await sleep(pollMs);
     }
   }

@@ -9,14 +9,14 @@ const waitingMs = 24 * hourMs;
 const isOlder = (time: string | undefined, ageMs: number, nowMs: number): boolean =>
   time !== undefined && nowMs - Date.parse(time) > ageMs;
 
-/** True if the request can be deleted. `expiryMs` is when its certificate expires; undefined if unknown. */
-export function isOutdated(request: CertificateSigningRequest, expiryMs: number | undefined, nowMs: number): boolean {
+/** True if the request can be deleted. `hasExpired` refers to its certificate. */
+export function isOutdated(request: CertificateSigningRequest, hasExpired: boolean, nowMs: number): boolean {
   const { conditions = [], certificate } = request.status ?? {};
   if (conditions.length === 0) return isOlder(request.metadata?.creationTimestamp, waitingMs, nowMs);
   return conditions.some(({ type, lastUpdateTime }) => {
     if (type === 'Denied' || type === 'Failed') return isOlder(lastUpdateTime, decidedMs, nowMs);
     if (type !== 'Approved') return false;
     if (!certificate) return isOlder(lastUpdateTime, waitingMs, nowMs);
-    return isOlder(lastUpdateTime, decidedMs, nowMs) || (expiryMs !== undefined && nowMs > expiryMs);
+    return isOlder(lastUpdateTime, decidedMs, nowMs) || hasExpired;
   });
 }

@@ -146,9 +146,9 @@ const ages: [title: string, request: CertificateSigningRequest, keptMs: number][
 
 void t.test('isOutdated is true once a certificate request is old enough to delete', (t) => {
   for (const [title, own, keptMs] of ages) {
-    t.notOk(isOutdated(own, undefined, keptMs), title);
-    t.ok(isOutdated(own, undefined, keptMs + 1), title);
+    t.notOk(isOutdated(own, false, keptMs), title);
+    t.ok(isOutdated(own, false, keptMs + 1), title);
   }
-  t.ok(isOutdated(request([approved], { certificate: 'x' }), 10, 11), 'its certificate has expired');
+  t.ok(isOutdated(request([approved], { certificate: 'x' }), true, 11), 'its certificate has expired');
   t.end();
 });
