@@ -57,7 +57,7 @@ export {
 } from './processes/processes.ts';
 export { namespacesOf } from './processes/real-nodes.ts';
 export { onReservedPorts } from './processes/reserve-ports.ts';
-export { checkPortsFree, refuseOtherCluster } from './processes/ports.ts';
+export { checkPortsFree, otherClusterOnPorts, refuseOtherCluster } from './processes/ports.ts';
 export { removeFolder, removeLinks, renewLinks } from './state/project/links.ts';
 export { forgetGoneClusters, knownClusters } from './state/project/state-home.ts';
 export { runtimeNoteOf, switchHint } from './processes/runtime/choose-runtime.ts';

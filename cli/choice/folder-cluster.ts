@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { isSingleProcess, otherClusterOnPorts } from '../../cluster/cluster.ts';
 import { dataDirOf, loadState, NoAccessError, type ClusterPlace, type Layout } from '../../cluster/files.ts';
 
 /** Returns the cluster that --data-dir or --file selects, or else the current folder's cluster, if there is one. */
@@ -14,3 +15,7 @@ export function folderCluster(place: ClusterPlace): Layout | undefined {
     throw error;
   }
 }
+
+/** True if the replicas of `layout` are those behind `server`. Clusters in different folders can have the same port. */
+export const hasReplicasAt = (layout: Layout, server: string | undefined): boolean =>
+  layout.balancerUrl === server && !isSingleProcess(layout) && otherClusterOnPorts(layout) === undefined;

@@ -8,13 +8,12 @@ import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import { startDashboard, type Dashboard } from '../../dashboard/proxy/dashboard.ts';
 import { loadChosenCluster } from '../choice/kube-access.ts';
-import { folderCluster } from '../choice/folder-cluster.ts';
+import { folderCluster, hasReplicasAt } from '../choice/folder-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
 import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
 import { listenToKeys } from '../dashboard/terminal-keys.ts';
 import { openBrowser } from '../dashboard/open-browser.ts';
-import { isSingleProcess } from '../../cluster/cluster.ts';
 
 export interface DashboardFlags extends ClusterPlace {
   readonly kubeconfig?: string;
@@ -61,7 +60,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
     : chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, process.env, flags.context);
   const { config, context, namespace } = loadChosenCluster(paths, flags.context);
   // the kubeconfig may point to a different cluster than the one that belongs to the project folder
-  const isOwn = own !== undefined && config.servers[0] === own.balancerUrl && !isSingleProcess(own);
+  const isOwn = own !== undefined && hasReplicasAt(own, config.servers[0]);
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)
     throw new UserError('--teach needs a cluster that `kuorum up` runs on this machine');

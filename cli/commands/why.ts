@@ -13,7 +13,6 @@ import {
   ownComponents,
   stalledLoops,
   stateOf,
-  isSingleProcess,
 } from '../../cluster/cluster.ts';
 import { routerName } from '../../cluster/files.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
@@ -24,7 +23,7 @@ import { diagnose, type Diagnosis, type Scope } from '../../diagnosis/diagnosis.
 import { findingTexts } from '../../diagnosis/finding-text.ts';
 import { readCluster, type Reading } from '../../diagnosis/read-cluster.ts';
 import { findTarget } from '../../library/testkit/find-target.ts';
-import { folderCluster } from '../choice/folder-cluster.ts';
+import { folderCluster, hasReplicasAt } from '../choice/folder-cluster.ts';
 import { clusterOf, type KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { replicasOf } from '../dashboard/cluster-replicas.ts';
@@ -100,7 +99,7 @@ async function ownProblems(
   server: string | undefined,
 ): Promise<Pick<Scope, 'more' | 'halted' | 'stalled'>> {
   const own = folderCluster(flags);
-  if (own === undefined || own.balancerUrl !== server || isSingleProcess(own)) return {};
+  if (own === undefined || !hasReplicasAt(own, server)) return {};
   const awaited = awaitedMachines(own);
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
   const balancer = stateOf(own, 'front').state;

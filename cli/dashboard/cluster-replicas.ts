@@ -1,6 +1,6 @@
 import { capitalized } from '../../base/text/capitalized.ts';
 import { UserError } from '../../base/user-error.ts';
-import { Cluster, type ClusterStatus, type ReplicaStatus } from '../../cluster/cluster.ts';
+import { Cluster, refuseOtherCluster, type ClusterStatus, type ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
 import type {
   Election,
@@ -85,13 +85,18 @@ export function replicasOf(
 /** `teaches` is the flag `--teach`. It lets the dashboard's user kill, pause and cut off replicas. */
 export function clusterReplicas(dataDir: string, teaches: boolean): ReplicaSource {
   const actions: readonly ReplicaAction[] = teaches ? replicaActions : [];
+  const open = (): Cluster => {
+    const cluster = Cluster.open(dataDir); // `kuorum scale` may have changed the layout
+    refuseOtherCluster(cluster.layout);
+    return cluster;
+  };
   return {
     async read() {
-      const cluster = Cluster.open(dataDir); // `kuorum scale` may have changed the layout
+      const cluster = open();
       return replicasOf(await cluster.status(), actions, (name) => cluster.isCutOff(name));
     },
     async act(action, name) {
-      const cluster = Cluster.open(dataDir);
+      const cluster = open();
       if (!actions.includes(action)) throw new UserError('start the dashboard with --teach to change replicas');
       if (!cluster.layout.replicas.some((replica) => replica.name === name))
         throw new UserError(`no replica "${name}"`);

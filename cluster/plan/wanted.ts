@@ -148,7 +148,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
     ...(existing === undefined && options.dataDir === undefined ? formerClusterNotes(file, dataDir) : []),
     ...(kept.length > 0
       ? [
-          `Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again or edit those keys`,
+          `Earlier flags of up or scale still override ${file}: ${kept.join(', ')}. To change them, pass the flags again or edit those keys`,
         ]
       : []),
     ...(place.file !== undefined && homePath(place.file) !== homePath(file)

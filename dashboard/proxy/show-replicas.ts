@@ -19,7 +19,14 @@ export function rememberReplicas(source: ReplicaSource): KnownReplicas {
   let latest: ReplicasView | undefined;
   return {
     latest: () => latest,
-    read: async () => (latest = await source.read()),
+    async read() {
+      try {
+        return (latest = await source.read());
+      } catch (error) {
+        latest = undefined;
+        throw error;
+      }
+    },
     act: (action, replica) => source.act(action, replica),
   };
 }

@@ -126,6 +126,10 @@ void t.test('commands for a stopped cluster do not reach its running copy', onLi
   t.hasStrict(JSON.parse(await runIn('shop', 'status -o json')), { leaders: null });
   for (const line of ['snapshot save s.db', 'why', 'start node-1'])
     t.match((await tryIn('shop', line)).stderr, /another cluster uses its ports.*copy-/, line);
+  const ofCopy = { KUBECONFIG: at('copy', '.kuorum', 'kubeconfig') };
+  const why = await tryIn('shop', 'why', ofCopy);
+  t.notMatch(why.stdout + why.stderr, /replica|kuorum up/, 'the stopped replicas of this folder are not the copy’s');
+  t.match(await tryIn('shop', 'dashboard --teach --no-open', ofCopy), { code: 1, stderr: /--teach needs a cluster/ });
 });
 
 void t.test('deleting a project stops its cluster; prune keeps that of a moved, restarted project', async (t) => {
