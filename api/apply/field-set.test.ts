@@ -20,6 +20,8 @@ void t.test('path elements are normalized, printed and ordered as in Kubernetes'
   t.equal(keyElement([['name', '\bC:\\bin']]), String.raw`k:{"name":"\u0008C:\\bin"}`);
   t.equal(valueElement('\b'), 'v:"\\u0008"');
   t.equal(canonicalElement('k:{ "b": 1, "a": "x" }'), 'k:{"a":"x","b":1}', 'keys are sorted, spaces dropped');
+  for (const large of ['v:9007199254740993', 'v:-9007199254740993', 'v:[9007199254740993]', 'k:{"a":9007199254740993}'])
+    t.equal(canonicalElement(large), large);
   t.equal(canonicalElement('x:whatever'), undefined, 'elements with an unknown prefix are skipped');
   t.throws(() => canonicalElement('f'), { message: 'key must be 2 characters long:' });
   t.throws(() => canonicalElement('nocolon'), { message: 'missing colon: nocolon' });

@@ -39,11 +39,12 @@ export function exactJson(value: unknown, indent?: number): string {
 export const withoutMarks = (json: string): string => json.replaceAll(/(?<!\\)\\udc00(?=-?[1-9]\d{15})/g, '');
 
 const longNumber = /[:,[]\s*-?\d{16}/;
+const onlyNumber = /^-?\d+$/;
 const textOrLongInteger = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?[1-9]\d{15,18}(?![\d.eE])/g;
 
 /** Replaces the large integers in JSON text with marked strings, so that JSON.parse keeps all their digits. */
 export const withMarkedIntegers = (json: string): string =>
-  longNumber.test(json)
+  longNumber.test(json) || onlyNumber.test(json)
     ? json.replaceAll(textOrLongInteger, (found) =>
         found.startsWith('"') ? found : JSON.stringify(integerValue(BigInt(found))),
       )
