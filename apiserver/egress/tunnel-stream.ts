@@ -24,7 +24,11 @@ export class TunnelStream extends Duplex {
     if (this.destroyed) return socket.destroy();
     socket.setNoDelay(true);
     socket.on('error', (error) => this.destroy(error));
-    socket.on('close', () => this.destroy());
+    socket.on('close', () => {
+      // after a clean end, the reader still gets the bytes that wait in our buffer
+      if (socket.readableEnded && !this.readableEnded) this.once('end', () => this.destroy());
+      else this.destroy();
+    });
     socket.on('end', () => this.push(null));
     socket.on('data', (chunk: Buffer) => {
       if (!this.push(chunk)) socket.pause();
