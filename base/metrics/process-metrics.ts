@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import type { Clock } from '../clock.ts';
+import { machineTimeMs, type Clock } from '../clock.ts';
 import { openFilesLimit } from '../system/descriptor-reserve.ts';
 import { metric } from './metrics-text.ts';
 
@@ -19,7 +19,7 @@ const one = (name: string, kind: 'gauge' | 'counter', help: string, value: numbe
 export function processMetrics(clock: Clock): string {
   const { user, system } = process.cpuUsage();
   const { rss, heapUsed, external } = process.memoryUsage();
-  const startS = clock.nowMs() / 1000 - process.uptime();
+  const startS = machineTimeMs(clock) / 1000 - process.uptime();
   const files = openFiles();
   return [
     one('process_cpu_seconds_total', 'counter', 'CPU time spent.', (user + system) / 1e6),
