@@ -14,9 +14,8 @@ export interface ClusterOptions {
    */
   readonly controllers?: boolean;
   /**
-   * `true` runs each replica and node in its own process, as `kuorum up` does. A single replica with simulated nodes
-   * defaults to `false`, which starts faster. Any other cluster, or one with `dataDir` or over 50 nodes, always uses
-   * separate processes.
+   * `true` runs replicas and nodes in separate processes, as `kuorum up` does. The default is one process, which starts
+   * faster. A cluster with several replicas, real containers, `dataDir` or over 50 nodes always has separate processes.
    */
   readonly separateProcesses?: boolean;
   /**

@@ -15,7 +15,7 @@ export interface Comparison {
 }
 
 export const isEmptyValue = (value: unknown): boolean => {
-  if (value === undefined || value === null || typeof value !== 'object') return true;
+  if (value === null || typeof value !== 'object') return true;
   if (Array.isArray(value)) return value.length === 0;
   for (const _ in value) return false;
   return true;

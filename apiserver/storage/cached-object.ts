@@ -22,7 +22,7 @@ const decoder = new TextDecoder();
 
 export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
-/** Decodes a value as kube-apiserver does. It stores some fields without their defaults, and sets them on each read. */
+/** Decodes a value that Kuorum did not write. Protobuf gets defaults, because kube-apiserver leaves some out. */
 function decodeOtherFormat(kv: KeyValue): KubeObject {
   if (isEncrypted(kv.value)) {
     throw new Error(
@@ -201,18 +201,18 @@ export class CachedObject {
     return `{"kind":"${kind ?? ''}","apiVersion":"${apiVersion ?? ''}",${bareJson.slice(1)}`;
   }
 
-  /** Returns the object in another encoding (a watch frame, protobuf, …). It is cached for a while, per `form`. */
-  encoded<Bytes extends Uint8Array | Promise<Uint8Array>>(form: string, make: () => Bytes): Bytes | Uint8Array {
+  /** Returns the object in another encoding (a watch frame, protobuf, …). It is cached for a while, by `name`. */
+  encoded<Bytes extends Uint8Array | Promise<Uint8Array>>(name: string, make: () => Bytes): Bytes | Uint8Array {
     const frames = this.#frames?.deref() ?? new Map<string, Uint8Array | Promise<Uint8Array>>();
     if (frames.size === 0) this.#frames = new WeakRef(frames);
-    const known = frames.get(form) as Bytes | Uint8Array | undefined;
+    const known = frames.get(name) as Bytes | Uint8Array | undefined;
     if (known !== undefined) return known;
     const made = make();
-    frames.set(form, made);
+    frames.set(name, made);
     if (made instanceof Promise) {
       const settle = (bytes?: Uint8Array): void => {
-        if (bytes === undefined) frames.delete(form);
-        else frames.set(form, bytes);
+        if (bytes === undefined) frames.delete(name);
+        else frames.set(name, bytes);
       };
       made.then(settle, () => settle());
     }

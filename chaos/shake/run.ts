@@ -22,7 +22,8 @@ export interface Write extends Named {
 }
 
 /**
- * An action of the operator. Doing it more often than in a run without faults is a bug, even if the end state is right.
+ * The operator has created or deleted an object, or replaced a Secret's value. If it does so more often than in a run
+ * without faults, it has a bug, even if the end state is right.
  */
 export interface OperatorAction extends Named {
   readonly step: number;
@@ -73,7 +74,7 @@ export interface Difference {
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if an object that clean runs create was never created. The search then skips its delayed-change check */
+  /** true if an object that clean runs create is missing. The search then does not look for late changes */
   readonly isBehind?: boolean;
 }
 

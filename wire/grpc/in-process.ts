@@ -5,9 +5,9 @@ import { MessageQueue } from './frames/message-queue.ts';
 import { GrpcError, grpcCode, asGrpcError } from './server.ts';
 import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';
 
-/** Backpressure: a streaming handler that has sent this much in one turn of the event loop waits for the next turn. */
+/** Backpressure: each time a streaming handler has sent this much, it waits for the next turn of the event loop. */
 const turnBytesMax = 256 * 1024;
-/** A message of this size takes milliseconds to decode, so it is delivered in an event loop turn of its own. */
+/** A message of this size takes milliseconds to decode, so a batch that begins with one gets a turn of its own. */
 const largeMessageBytes = 64 * 1024;
 
 /** The caller's identity. Over a network, it would come from the connection and its client certificate. */

@@ -36,7 +36,7 @@ const times = [
   /\b(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
 ];
 const anyTime = new RegExp(times.map(({ source }) => source).join('|'), 'g');
-/** True if a number that looks like a Unix time is a size or limit: round, a multiple of 1 MiB, or the int32 max. */
+/** Tells a size or limit from a Unix time: only zeros after the fourth digit, the largest int32, or whole MiB. */
 const isSize = (text: string): boolean =>
   /^(\d{4}0+|2147483647)$/.test(text) || (text.length <= 13 && Number(text) % 2 ** 20 === 0);
 const word = /[a-z0-9]+(?:[.-]+[a-z0-9]+)*/g;

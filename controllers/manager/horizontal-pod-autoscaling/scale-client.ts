@@ -13,7 +13,7 @@ export interface TargetScale {
   readonly scale: Scale;
 }
 
-/** Throws if a field has the wrong type. An extension API server may serve the scale. */
+/** Throws if a field has the wrong type, which can happen if an extension API server serves the scale. */
 async function getScale(client: KubeClient, path: string): Promise<Scale> {
   return normalizeObject(await client.request('GET', path), { group: 'autoscaling', version: 'v1', kind: 'Scale' });
 }

@@ -20,10 +20,10 @@ export function plannedStatus(quota: ResourceQuota, counted: QuantityList): Reso
   return { hard: quantityTexts(hard), used: quantityTexts(used) };
 }
 
-/** `count/deployments.apps` → group `apps`, resource `deployments`; undefined if the name is not an object count */
+/** `count/deployments.apps` → group `apps`, resource `deployments`. Only four names count without that prefix. */
 export function countedResource(name: string): { readonly group: string; readonly resource: string } | undefined {
-  const alias = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'].find((own) => own === name);
-  if (alias !== undefined) return { group: '', resource: alias };
+  if (['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'].includes(name))
+    return { group: '', resource: name };
   if (!name.startsWith('count/')) return undefined;
   const path = name.slice('count/'.length);
   const dot = path.indexOf('.');

@@ -35,7 +35,7 @@ export interface GroupSchedulerOptions extends GroupPlacementOptions {
   readonly requests: BackgroundWork;
   readonly requestsMax: number;
   readonly metrics?: SchedulerMetrics | undefined;
-  /** called when a group is requeued */
+  /** wakes the scheduling loop after a preemption has requeued a group */
   readonly onRetry: () => void;
 }
 
