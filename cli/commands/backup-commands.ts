@@ -125,6 +125,7 @@ function registerBackup(program: Command): void {
     )
     .action(async ({ every, keep, to, once = false, ...store }: BackupFlags) => {
       if (keep === 0) throw new UserError('--keep must be at least 1');
+      if (every === 0 && !once) throw new UserError('--every must be more than 0. For one backup, use --once');
       const { backUpEvery } = await import('../backup/backup-schedule.ts');
       const address = await addressOf(store);
       await backUpEvery({ address, directory: homePath(to), everyMs: every, keep, once, signal: untilSignal() });
