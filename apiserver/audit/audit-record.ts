@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { rfc3339Micro } from '../../base/clock.ts';
-import { exactJson } from '../../api/meta/large-integer.ts';
+import { exactJson, withMarkedIntegers } from '../../api/meta/large-integer.ts';
 import { decodeObject, hasProtobufPrefix, protobufMediaType } from '../../api/codec/protobuf.ts';
 import { parseYaml } from '../../api/codec/yaml.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
@@ -36,7 +36,7 @@ function objectIn(bytes: Uint8Array, contentType: string): KubeObject | undefine
   try {
     if (hasProtobufPrefix(bytes)) return decodeObject(bytes);
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
-    return (/yaml/i.test(contentType) ? parseYaml(text).value : JSON.parse(text)) as KubeObject;
+    return (/yaml/i.test(contentType) ? parseYaml(text).value : JSON.parse(withMarkedIntegers(text))) as KubeObject;
   } catch {
     return undefined; // the request handler reports the error to the client
   }

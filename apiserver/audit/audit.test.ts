@@ -236,6 +236,22 @@ void t.test('a request body is recorded only if the request is authorized and th
   t.end();
 });
 
+void t.test('a recorded body keeps all digits of a large integer', (t) => {
+  const ctx = {
+    ...fakeContext({ info: { verb: 'create', resource: 'widgets' } }),
+    body: Buffer.from('{"id":9007199254740993}'),
+  };
+  const write = (event: string): boolean => t.match(event, '"requestObject":{"id":9007199254740993}');
+  const decision = readAuditPolicy(policyOf([{ level: 'Request', omitStages: ['RequestReceived'] }]))(
+    undefined,
+    ctx.info,
+  );
+  const record = new AuditRecord(ctx, decision, { write, close: () => Promise.resolve() }, () => 0);
+  t.plan(1);
+  record.annotate('authorization.k8s.io/decision', 'allow');
+  record.stage('ResponseComplete');
+});
+
 const clockAt = (now: { ms: number }): Clock => ({ ...systemClock, nowMs: () => now.ms });
 
 void t.test('FileSink renames full files and removes old ones', async (t) => {
