@@ -110,7 +110,7 @@ void t.test('without --keep, each run deletes at most one old backup', async (t)
   await once();
   t.equal(readdirSync(to).length, 3, 'a short history grows');
   const { command, args, env } = kuorumProgram(['backup', '--every', '0', '--to', to, '--endpoints', url]);
-  await t.rejects(promisify(execFile)(command, args, { env }), { stderr: /--every must be more than 0/ });
+  await t.rejects(promisify(execFile)(command, args, { env }), /--every must be more than 0/);
 });
 
 void t.test('concurrent backups get separate files, and concurrent snapshots to the same path succeed', async (t) => {

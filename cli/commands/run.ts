@@ -89,7 +89,7 @@ export async function run(command: readonly string[], options: RunOptions): Prom
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
     if (code === 0 || isInterrupted) return code;
     const interrupted = abortOnEndSignals();
-    await showProblems(cluster.kubeconfig, interrupted);
+    await showProblems(cluster.kubeconfig, interrupted).catch(() => {}); // the command may have broken its kubeconfig
     if (!interrupted.aborted) await keepFailure(cluster.dataDir, command, code, record);
     return code;
   } finally {

@@ -32,10 +32,11 @@ void t.test('checkProxy warns if clients would use a proxy for 127.0.0.1, and hi
   t.end();
 });
 
-void t.test('checkKubectlVersion warns if kubectl is too old for this Kubernetes version', (t) => {
+void t.test('checkKubectlVersion warns if kubectl is too old or too new for this Kubernetes version', (t) => {
   const output = (version: string): string => `{"clientVersion": {\n    "gitVersion": "${version}"}}`;
   t.hasStrict(checkKubectlVersion(output('v1.36.1')), { state: 'ok', text: 'kubectl 1.36.1' });
   t.match(checkKubectlVersion(output('v1.20.0')), { state: /^warning$/, text: /17 minor versions older/ });
+  t.match(checkKubectlVersion(output('v1.41.0')), { state: /^warning$/, text: /4 minor versions newer/ });
   t.hasStrict(checkKubectlVersion('no'), { state: 'warning' });
   t.end();
 });

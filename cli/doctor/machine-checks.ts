@@ -68,11 +68,11 @@ export function checkKubectlVersion(output: string): Finding {
   const [, major = '', minor = '', rest = ''] = found;
   const text = `kubectl ${major}.${minor}${rest}`;
   const behind = Number(serverVersion.minor) - Number(minor);
-  if (behind <= 1) return ok('kubectl', text);
+  if (Math.abs(behind) <= 1) return ok('kubectl', text);
   return warning(
     'kubectl',
-    `${text} is ${behind} minor versions older than the API (${serverVersion.major}.${serverVersion.minor}); Kubernetes supports a skew of only one`,
-    `Install a current one: ${toolsPage}`,
+    `${text} is ${Math.abs(behind)} minor versions ${behind > 0 ? 'older' : 'newer'} than the API (${serverVersion.major}.${serverVersion.minor}); Kubernetes supports a skew of only one`,
+    `Install one that fits: ${toolsPage}`,
   );
 }
 

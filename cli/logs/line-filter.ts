@@ -9,7 +9,12 @@ export interface LineFilter {
 }
 
 export function pattern(text: string, flag: string): RegExp {
-  return withErrorPrefix(`${flag} is not a regular expression`, () => new RegExp(text, 'u'));
+  try {
+    return new RegExp(text, 'u');
+  } catch {
+    // without the flag, a lone `{` and an escape such as `\-` are plain characters, as in Go and grep
+    return withErrorPrefix(`${flag} is not a regular expression`, () => new RegExp(text));
+  }
 }
 
 /**

@@ -167,4 +167,6 @@ void t.test('`kuorum run` prints the problems of its cluster if the command fail
     300_000,
   );
   t.match(outcome, { code: 1, stderr: /problems in the cluster:\n✗ service\/typo has no endpoints/ });
+  const breaking = ['sh', '-c', 'echo > "$KUBECONFIG"; exit 7'];
+  t.match(await kuorum(['run', '--record', `${folder}/run.tgz`, '--', ...breaking], 300_000), { code: 7 });
 });
