@@ -106,6 +106,12 @@ void t.test('KUBECONFIG selects the cluster, except for `kuorum reset`', async (
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });
 });
 
+void t.test('reset does not delete a cluster for a file that describes another one', async (t) => {
+  writeFileSync(at('shop', 'ci.yaml'), 'name: ci');
+  t.match(await tryIn('shop', 'reset -f ci.yaml'), { code: 1, stderr: /was not started from that file/ });
+  rmSync(at('shop', 'ci.yaml'));
+});
+
 void t.test('commands in a copy of the project never change the original’s cluster', async (t) => {
   for (const copy of ['copy', 'other']) cpSync(at('shop'), at(copy), { recursive: true });
   t.match(await tryIn('copy', 'down'), { code: 1, stderr: /a copy of .*shop/ });

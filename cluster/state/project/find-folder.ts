@@ -70,7 +70,7 @@ function folderDespiteMistakes(file: string | undefined, project: string): Found
  * Searches the parent folders for a cluster, up to the top of the Git repository. It stops before it reaches the home
  * folder, a world-writable folder, or a folder of another user.
  */
-function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
+function folderAbove(read: typeof folderOfFile, search: Search): FoundFolder | undefined {
   const home = existsSync(homePath('~')) ? realpathSync(homePath('~')) : '';
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
     const project = dirname(below);
@@ -78,30 +78,34 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
     if (project === below || isHome) return undefined;
     const { uid, mode } = statSync(project);
     if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return undefined;
+    let found: FoundFolder | undefined;
     try {
-      const found = read(fileIn(project), project);
-      if (found.file !== undefined || hasCluster(found.folder)) return found;
+      found = read(fileIn(project), project);
     } catch (error) {
       // ignore an invalid file unless the folder has a cluster, because other tools also use files named cluster.yaml
       if (error instanceof NoAccessError || hasCluster(join(project, '.kuorum'))) throw error;
     }
+    if (found !== undefined && hasCluster(found.folder)) return replacementOf(found, project, search) ?? found;
+    if (found?.file !== undefined) return found;
   }
   return undefined;
 }
 
 /**
- * Returns the environment of a command that runs against a cluster, as in `kuorum run`. If it calls `kuorum` in the
- * current folder, that cluster replaces the folder's own.
+ * Returns the environment of a command that runs against a cluster, as in `kuorum run`. If it calls `kuorum`, that
+ * cluster replaces those of the current folder and its parents.
  */
 export const environmentFor = (kubeconfig: string) => ({
   KUBECONFIG: kubeconfig,
   KUORUM_REPLACES: `${resolve('.')}${delimiter}${kubeconfig}`,
 });
 
-/** Returns the cluster that replaces the current folder's; see `environmentFor`. */
-function replacementOf(here: FoundFolder, search: Search): FoundFolder | undefined {
-  const { KUBECONFIG = '', KUORUM_REPLACES } = process.env;
-  const found = KUORUM_REPLACES === environmentFor(KUBECONFIG).KUORUM_REPLACES ? folderOfKubeconfig() : undefined;
+/** Returns the cluster that replaces `here`, the cluster of `project`; see `environmentFor`. */
+function replacementOf(here: FoundFolder, project: string, search: Search): FoundFolder | undefined {
+  const { KUBECONFIG = '', KUORUM_REPLACES = '' } = process.env;
+  const suffix = `${delimiter}${KUBECONFIG}`;
+  const begunIn = KUORUM_REPLACES.endsWith(suffix) ? KUORUM_REPLACES.slice(0, -suffix.length) : undefined;
+  const found = begunIn && join(begunIn, '/').startsWith(join(project, '/')) ? folderOfKubeconfig() : undefined;
   if (found === undefined || isSameFile(resolveDataDir(found.folder), resolveDataDir(here.folder))) return undefined;
   if (search === 'anywhere') return found;
   throw new UserError(
@@ -152,9 +156,12 @@ function searchFolder({ dataDir, file }: ClusterPlace, search: Search, read: typ
   if (file !== undefined) return read(file, dirname(homePath(file)));
   const here = read(fileIn(resolve('.')), resolve('.'));
   if (search === 'here') return here;
-  if (hasCluster(here.folder)) return replacementOf(here, search) ?? here;
+  if (hasCluster(here.folder)) return replacementOf(here, resolve('.'), search) ?? here;
   const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
-  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read) : undefined) ?? here;
+  // kubectl may take its current context from another of the files
+  if (named && process.env['KUBECONFIG']?.includes(delimiter))
+    warn(`KUBECONFIG has several files; using the cluster in ${named.folder}`);
+  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read, search) : undefined) ?? here;
 }
 
 /** Returns the data folder of the cluster that a command acts on. */
