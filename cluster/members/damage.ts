@@ -28,7 +28,7 @@ export function damageIn(error: unknown, isInTable = false): string | undefined 
     return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
   if (name === 'MemberRemovedError' && isInTable) return 'its data belongs to a member that was removed';
   if (name === 'DataLostError') return 'its database was lost';
-  if (name === 'DataInconsistencyError') return differs;
+  if (name === 'DataInconsistencyError' || name === 'LogConflictError') return differs;
   if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';
   return damageIn(cause, isInTable);
 }

@@ -13,6 +13,11 @@ export class LogCorruptionError extends Error {
   override name = 'LogCorruptionError';
 }
 
+/** The leader contradicts a committed entry, so a majority has lost data, as after a rollback of their disks. */
+export class LogConflictError extends LogCorruptionError {
+  override name = 'LogConflictError';
+}
+
 /** A configuration change that would leave the group in an invalid or unsafe configuration. */
 export class ConfChangeError extends Error {
   override name = 'ConfChangeError';

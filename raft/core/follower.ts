@@ -10,6 +10,8 @@ export function handleAppend(raft: Raft, message: Message): void {
   const { log, term } = raft;
   const { from: to, index = 0, logTerm = 0, commit = 0, entries = [] } = message;
   if (index < log.committed) {
+    log.checkCommitted(index, logTerm);
+    for (const entry of entries) log.checkCommitted(entry.index, entry.term);
     raft.outbox.send({ type: 'app-resp', to, term, index: log.committed });
     return;
   }
@@ -18,6 +20,7 @@ export function handleAppend(raft: Raft, message: Message): void {
     raft.outbox.send({ type: 'app-resp', to, term, index: lastNew });
     return;
   }
+  log.checkCommitted(index, logTerm);
   // Our entries with a higher term than `logTerm` cannot match, so the reject hint skips them. The hint includes its
   // term, so the leader can skip entries too. Each rejection thus skips a whole term, not one entry (section 5.3).
   const hint = log.findConflictByTerm(index, logTerm);

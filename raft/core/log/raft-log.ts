@@ -1,5 +1,5 @@
 import { entryBytes, limitBytes, totalBytes } from '../entry.ts';
-import { LogCompactedError, LogCorruptionError, LogUnavailableError } from '../errors.ts';
+import { LogCompactedError, LogConflictError, LogCorruptionError, LogUnavailableError } from '../errors.ts';
 import type { Entry, LogIndex, LogStorage, SnapshotMeta, Term } from '../types.ts';
 import { Unstable } from './unstable.ts';
 
@@ -72,6 +72,16 @@ export class RaftLog {
 
   matchTerm(index: LogIndex, term: Term): boolean {
     return this.termAt(index) === term;
+  }
+
+  /** Throws if the leader's entry at `index` differs from one that is committed here. */
+  checkCommitted(index: LogIndex, term: Term): void {
+    const ours = index <= this.committed ? this.termAt(index) : undefined;
+    if (ours === undefined || ours === term) return;
+    throw new LogConflictError(
+      `entry ${index} is committed here with term ${ours}, but the leader has term ${term} there: the other members ` +
+        'have lost acknowledged writes. Keep a copy of this data directory; then remove this member and add it anew',
+    );
   }
 
   /** True if a candidate's log is at least as up to date as ours: compares last terms, then lengths (section 5.4.1). */
