@@ -5,7 +5,11 @@ import { nextTurn } from '../../base/time/slices.ts';
 import { ExecTranslator } from './exec-translator.ts';
 
 void t.test('an exec fails if the connection to the node ends before the status', async (t) => {
-  for (const end of [(node: Duplex) => node.push(null), (node: Duplex) => node.destroy()]) {
+  for (const end of [
+    (node: Duplex) => node.push(null),
+    (node: Duplex) => node.destroy(),
+    (node: Duplex) => node.destroy(new Error('ECONNRESET')),
+  ]) {
     const events = new EventEmitter();
     const send = (data: Buffer) => data.length > 1 && events.emit('sent', data.subarray(1).toString());
     const client = Object.assign(events, {

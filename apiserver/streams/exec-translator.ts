@@ -36,7 +36,7 @@ export class ExecTranslator {
     this.#upstream = upstream;
     this.#spdy = new SpdyClient(upstream, head);
     this.#channels = new ChannelSocket(client, (number, data) => this.#fromClient(number, data));
-    upstream.on('error', () => client.terminate());
+    upstream.on('error', () => {}); // `close` follows, and the client still gets the output and a status
     upstream.on('drain', () => client.resume());
     client.on('error', () => upstream.destroy());
     client.once('close', (code) => this.#clientClosed(code));
