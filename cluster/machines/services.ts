@@ -22,7 +22,7 @@ import { ownReport } from '../members/status/machine-report.ts';
 import { admit, offer, probe, type Host } from './admission.ts';
 import { connectTo, mirroredOf } from './mirror.ts';
 import type { PodLink } from './pod-link.ts';
-import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';
+import { type ImageFetcher, offeredArchives, sendArchive } from './shared-images.ts';
 import { describeRemoval, removeMachine } from './remove-machine.ts';
 import { signForWorker } from './worker-certificates.ts';
 
@@ -59,7 +59,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
     Object.entries<Service>({
       mirror,
       packets: (socket) => pods.receive(socket),
-      images: call(() => archivesOf(layout())),
+      images: call(() => offeredArchives(layout())),
       image: (socket, _, { id }) => sendArchive(layout(), socket, id),
       'fetch-images': call((from) => images.fetchFrom(from)),
       status: call(() => ownReport(layout())),

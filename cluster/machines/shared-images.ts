@@ -37,6 +37,7 @@ export interface Archive {
   readonly atMs: number;
 }
 
+const archivesMax = 1000;
 const isArchives = list(
   object<Archive>({
     id: isKey,
@@ -45,7 +46,7 @@ const isArchives = list(
     fileName: optional(text(/^[^/]{1,400}$/)),
     atMs: isCount,
   }),
-  1000,
+  archivesMax,
 );
 const listMs = 30_000;
 const askAgainMs = 300_000;
@@ -65,6 +66,12 @@ export const archivesOf = (layout: Layout): Archive[] =>
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
 
+/** The archives that other machines may fetch. */
+export const offeredArchives = (layout: Layout): Archive[] =>
+  archivesOf(layout)
+    .sort((a, b) => b.atMs - a.atMs)
+    .slice(0, archivesMax);
+
 /** Removes these image names from the archives loaded up to `upToMs`, and deletes archives with no name left. */
 export function forgetArchives(layout: Layout, forgotten: readonly string[], upToMs = Infinity): void {
   for (const archive of archivesOf(layout).filter(({ atMs }) => atMs <= upToMs)) {
@@ -83,6 +90,9 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
+const newerThan = (layout: Layout, { atMs }: Archive): string[] =>
+  [...loadedAt(layout)].flatMap(([name, loadedMs]) => (loadedMs > atMs ? name : []));
+
 /** Lets `write` make and sync the archive's file. Also deletes the files that killed processes have left. */
 async function keepArchive(layout: Layout, archive: Archive, write: (file: string) => Promise<void>): Promise<void> {
   makeFolderSync(folderOf(layout), 0o700);
@@ -94,9 +104,12 @@ async function keepArchive(layout: Layout, archive: Archive, write: (file: strin
   const part = fileOf(layout, newSecret(), 'tar');
   try {
     await write(part);
+    const newer = newerThan(layout, archive);
+    const names = archive.names.filter((name) => !newer.includes(name));
+    if (names.length === 0) return;
     noteLoaded(layout, archive);
     renameSync(part, fileOf(layout, archive.id, 'tar'));
-    writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify(archive));
+    writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify({ ...archive, names }));
   } finally {
     rmSync(part, { force: true });
   }
@@ -204,15 +217,14 @@ export class ImageFetcher {
     for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
       const loaded = loadedAt(layout());
       if (archive.names.every((name) => (loaded.get(name) ?? 0) >= archive.atMs)) continue;
-      // the archive may also contain older images of names that were loaded again since
-      const newer = [...loaded].filter(([, atMs]) => atMs > archive.atMs).map(([name]) => name);
-      const names = archive.names.filter((name) => !newer.includes(name));
       try {
-        await keepArchive(layout(), { ...archive, names }, async (file) => {
+        await keepArchive(layout(), archive, async (file) => {
           const stream = await link.open(machine, { service: 'image', id: archive.id });
           await pipeline(stream, createWriteStream(file, { flush: true })).finally(() => stream.destroy());
-          await load(file, archive, newer);
+          // the archive may contain older images of names that were loaded again since, even during the download
+          await load(file, archive, newerThan(layout(), archive));
         });
+        if (fault !== undefined) link.logFault(machine, fault);
         fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {
         this.#askAtMs.set(machine.key, systemClock.monotonicMs() + askAgainMs);
