@@ -14,7 +14,9 @@ const isHttp = ({ appProtocol = '', name = '', port }: ServicePort): boolean =>
 /** Returns the port to open in a browser: the Service's plain HTTP port, or else its first TCP port. */
 export function webPortOf(service: Service): ServicePort | undefined {
   const ports = tcpPortsOf(service);
-  return ports.find((port) => isHttp(port) && !isHttps(port)) ?? ports[0];
+  const plain = ports.filter((port) => isHttp(port) && !isHttps(port));
+  // a name such as `http-metrics` counts only if no port is plainly the main one
+  return plain.find(({ name = '', port }) => !/^(http|web)\W/i.test(name) || port === 80) ?? plain[0] ?? ports[0];
 }
 
 export const httpsPortOf = (service: Service): ServicePort | undefined => tcpPortsOf(service).find(isHttps);
