@@ -143,6 +143,7 @@ void t.test('operation ids are unique', (t) => {
 void t.test('groupVersionWord formats a group and version for operation ids', (t) => {
   t.equal(groupVersionWord('', 'v1'), 'CoreV1');
   t.equal(groupVersionWord('apps', 'v1'), 'AppsV1');
+  t.equal(groupVersionWord('cert-manager.io', 'v1'), 'CertManagerIoV1');
   t.equal(groupVersionWord('rbac.authorization.k8s.io', 'v1'), 'RbacAuthorizationV1');
   t.end();
 });

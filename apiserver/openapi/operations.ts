@@ -151,7 +151,7 @@ const verbShapes: Readonly<Record<string, VerbShape>> = {
 
 /** `rbac.authorization.k8s.io`, `v1` → `RbacAuthorizationV1` */
 export function groupVersionWord(group: string, version: string): string {
-  const words = (group === '' ? 'core' : group.replace(/\.k8s\.io$/, '')).split('.');
+  const words = (group === '' ? 'core' : group.replace(/\.k8s\.io$/, '')).split(/[.-]/);
   return [...words, version].map(capitalized).join('');
 }
 

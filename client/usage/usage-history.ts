@@ -1,5 +1,7 @@
 import pLimit from 'p-limit';
 import { usageRanges, type UsageSelection } from '../../api/pods/usage-ranges.ts';
+import { linkedAbort } from '../../base/abort.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { nodes } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
 
@@ -46,6 +48,8 @@ export interface UsageQuery extends Partial<UsageSelection> {
 }
 
 const requestsMax = 16;
+/** A paused node must not delay the others' history for long. */
+const answerWithinMs = 10_000;
 
 /** Asks the nodes for their containers' resource usage in the last hour or day. Needs permission for `nodes/proxy`. */
 export async function usageHistory(client: KubeClient, query: UsageQuery = {}): Promise<UsageHistory> {
@@ -61,7 +65,9 @@ export async function usageHistory(client: KubeClient, query: UsageQuery = {}): 
   }).toString();
   await pLimit(requestsMax).map(names, async (name) => {
     const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/usageHistory?${parameters}`;
-    const answer = await client.request<Answer>('GET', path, undefined, signal).catch(() => undefined);
+    const { controller, unlink } = linkedAbort([signal, timeoutSignal(answerWithinMs)]);
+    const answer = await client.request<Answer>('GET', path, undefined, controller.signal).catch(() => undefined);
+    unlink();
     if (answer?.series === undefined) silent.push(name);
     else series.push(...answer.series.map((each) => ({ node: name, ...each })));
   });

@@ -1,3 +1,4 @@
+import { allKinds } from '../../../api/kinds/all-kinds.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../client/types.ts';
@@ -5,8 +6,10 @@ import type { KubeObject } from '../../../client/types.ts';
 /** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
+const builtInGroups = new Set(allKinds.map(({ info }) => info.group));
+
 export const isCustom = ({ apiVersion = '' }: KubeObject): boolean =>
-  apiVersion.includes('.') && !apiVersion.includes('.k8s.io/');
+  apiVersion.includes('.') && !builtInGroups.has(apiVersion.split('/')[0]!);
 
 /** Returns the kind of a built-in object, and '' for a custom resource, whose kind may also be `Service` or `Node`. */
 export const builtInKindOf = (object: KubeObject): string => (isCustom(object) ? '' : (object.kind ?? ''));
