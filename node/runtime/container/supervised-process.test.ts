@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { systemClock } from '../../../base/clock.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
@@ -211,4 +211,29 @@ void t.test('an exit code that cannot be read does not count as success', { skip
   await mkdir(join(folder, 'exit')); // makes the read fail
   await running.endInput();
   t.hasStrict(await running.ended, { code: 137, isLost: true });
+});
+
+void t.test('output is neither lost nor repeated if the runtime restarts while the log is slow', async (t) => {
+  const folder = t.testdir({ pid: String(process.pid) });
+  execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: folder });
+  const [stdout, stderr] = await Promise.all(['stdout', 'stderr'].map((name) => open(join(folder, name), 'r+')));
+  t.teardown(() => Promise.all([stdout!.close(), stderr!.close()]));
+  const sent = Array.from({ length: 50_000 }, (_, i) => `${i}\n`).join('');
+  const writing = stdout!.writeFile(sent);
+  let logged = '';
+  const write = async (_stream: string, chunk: Buffer): Promise<void> => {
+    logged += chunk.toString();
+    await sleep(20);
+  };
+  const log = { write, close: () => Promise.resolve() } as unknown as ContainerLog;
+  let isWritten = false;
+  void writing.then(() => (isWritten = true));
+  for (let idleRounds = 0; idleRounds < 100 && logged.length < sent.length;) {
+    const before = logged.length;
+    const running = await SupervisedProcess.resume({ folder, log, onLogError: (error) => t.error(error) });
+    await sleep(10);
+    await running.release();
+    idleRounds = isWritten && logged.length === before ? idleRounds + 1 : 0;
+  }
+  t.ok(logged === sent, `${logged.length} of ${sent.length} bytes`);
 });

@@ -126,7 +126,6 @@ export class SupervisedProcess {
   /** Detaches from the container, which keeps running. Its output stays in the pipes for the next runtime. */
   async release(): Promise<void> {
     this.#released.abort();
-    for (const pipe of this.#pipes) pipe.pause();
     for (const pipe of this.#pipes) pipe.destroy();
     await Promise.all(this.#pumps);
     await this.#options.log.close().catch(this.#options.onLogError);
@@ -172,6 +171,8 @@ export class SupervisedProcess {
     } catch (error) {
       if (!this.#released.signal.aborted) onLogError(error);
     }
+    // after `release`, bytes that have left the pipe may still wait in the socket's buffer
+    for (let rest = pipe.read(); rest !== null; rest = pipe.read()) await log.write(stream, rest).catch(onLogError);
   }
 }
 
