@@ -2,6 +2,7 @@ import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { silentLog } from '../../../base/log.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { nodes, pods } from '../../../client/resources.ts';
@@ -197,4 +198,25 @@ void t.test('a static pod keeps running while its manifest or folder cannot be r
     t.equal(statics.list().length, 1, broken);
     t.strictSame(named, [path]);
   }
+});
+
+void t.test('an edited static pod starts as soon as the old one has ended', async (t) => {
+  const file = join(t.testdir({ 'web.yaml': manifest('app:1') }), 'web.yaml');
+  let running: string | undefined;
+  const images: unknown[] = [];
+  const runner = {
+    has: (uid: string) => uid === running,
+    gone: () => systemClock.soon(() => (running = undefined)),
+    set({ metadata, spec }: Pod) {
+      running = metadata?.uid;
+      images.push(spec?.containers[0]?.image);
+    },
+  };
+  const surroundings = { clock: systemClock, log: silentLog, apiPods: { get: () => {} }, node: () => {} };
+  const statics = new StaticPods({ ...surroundings, runner, nodeName: 'n1', path: file, periodMs: 3_600_000 } as never);
+  await statics.start();
+  t.teardown(() => statics.stop());
+  await writeFile(file, manifest('app:2'));
+  statics.recheck();
+  await eventually('the new pod runs', () => images.includes('app:2'));
 });

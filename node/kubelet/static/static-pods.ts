@@ -18,6 +18,8 @@ export interface StaticPodRunner {
   gone(uid: string): void;
 }
 
+const terminationCheckMs = 1000;
+
 export interface StaticPodsOptions {
   /** a folder of manifests, or a single manifest file; '' for none */
   readonly path: string;
@@ -45,6 +47,7 @@ export class StaticPods {
   readonly #ownMirrors = new Set<string>();
   #rounds: PeriodicTask | undefined;
   #isRecheckPending = false;
+  #cancelRecheck: (() => void) | undefined;
 
   constructor(options: StaticPodsOptions) {
     this.#options = options;
@@ -65,6 +68,7 @@ export class StaticPods {
 
   async stop(): Promise<void> {
     await this.#rounds?.stop();
+    this.#cancelRecheck?.();
   }
 
   /** Returns the static pods, each with the status of its mirror pod. */
@@ -113,13 +117,17 @@ export class StaticPods {
 
   /** Runs the pods. If a file changes, the new pod starts after the old one has terminated. */
   #run(): void {
-    const { runner } = this.#options;
+    const { runner, clock } = this.#options;
+    let isWaiting = false;
     for (const [key, pod] of this.#running) {
       const uid = pod.metadata?.uid ?? '';
       if (this.#wanted.get(key)?.metadata?.uid === uid) continue;
+      isWaiting ||= runner.has(uid);
       if (runner.has(uid)) runner.gone(uid);
       else this.#running.delete(key);
     }
+    this.#cancelRecheck?.();
+    if (isWaiting) this.#cancelRecheck = clock.after(terminationCheckMs, () => this.recheck());
     for (const [key, pod] of this.#wanted) {
       const known = this.#running.get(key);
       if (known !== undefined && known.metadata?.uid !== pod.metadata?.uid) continue;
