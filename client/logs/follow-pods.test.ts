@@ -122,3 +122,30 @@ void t.test('following a container prints each line once and in order', async (t
   const results = await Promise.all(seeds.map(follow));
   for (const [seed, [printed, written]] of results.entries()) t.strictSame(printed, written, `seed ${seed}`);
 });
+
+void t.test('a container that appears while the limit is reached is followed when another ends', async (t) => {
+  const server = new FakeApiServer([pods]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(() => client.close().then(() => server.close()));
+  const nodes = { old: new Node(), new: new Node() };
+  const create = (name: keyof typeof nodes) => {
+    nodes[name].write(1);
+    return client.resource(pods).create({ ...nodes[name].pod, metadata: { name, namespace: 'default' } });
+  };
+  const stream = async (path: string, signal?: AbortSignal) =>
+    nodes[path.includes('/old/') ? 'old' : 'new'].open(path, signal!);
+  await create('old');
+  const abort = new AbortController();
+  const onProblem = (): void => {
+    nodes.old.runs[0]!.hasEnded = true;
+    server.store.patch(pods, 'default', 'old', { status: nodes.old.pod.status }, '');
+  };
+  const options = { scope: {}, follow: true, clock: fastClock, signal: abort.signal, sourcesMax: 1, onProblem };
+  const seen: string[] = [];
+  for await (const lines of podLogs({ ...options, client: { ...client, stream } })) {
+    seen.push(...lines.map(({ source }) => source.pod));
+    if (seen.length === 1) await create('new');
+    else abort.abort();
+  }
+  t.strictSame(seen, ['old', 'new']);
+});

@@ -35,8 +35,9 @@ class Follower {
   readonly #problems: LogProblems;
   readonly #beganMs: number;
   readonly #containers = new Map<string, Container>();
+  /** the containers that wait because too many logs are open, oldest first */
+  readonly #waiting = new Set<Container>();
   #open = 0;
-  #isFull = false;
 
   constructor(options: PodLogsOptions, problems: LogProblems, beganMs: number) {
     this.#options = options;
@@ -80,6 +81,7 @@ class Follower {
       if (!isDeleted(container.source.podUid)) continue;
       container.state = 'deleted';
       this.#containers.delete(key);
+      this.#waiting.delete(container);
     }
   }
 
@@ -87,11 +89,13 @@ class Follower {
   #start(container: Container): boolean {
     const { onProblem, sourcesMax = sourcesMaxDefault } = this.#options;
     if (this.#open < sourcesMax) {
+      this.#waiting.delete(container);
       void this.#follow(container);
       return true;
     }
-    if (!this.#isFull) onProblem?.(`more than ${sourcesMax} containers match; the logs of the rest are not shown`);
-    this.#isFull = true;
+    if (this.#waiting.size === 0)
+      onProblem?.(`more than ${sourcesMax} containers match; the logs of the rest are not shown until others end`);
+    this.#waiting.add(container);
     return false;
   }
 
@@ -121,7 +125,10 @@ class Follower {
     this.#open--;
     container.state = 'idle';
     this.#problems.forget(first);
-    if (!signal.aborted) onSource?.(container.source, 'ends');
+    if (signal.aborted) return;
+    onSource?.(container.source, 'ends');
+    const [next] = this.#waiting;
+    if (next !== undefined && this.#start(next)) onSource?.(next.source, 'joins');
   }
 
   /** Reads the rest of the previous run, and then the newest run until its stream ends. */

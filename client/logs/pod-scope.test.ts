@@ -27,11 +27,18 @@ void t.test('without a selector of its own, an object has the scope of its scale
 });
 
 void t.test('the scope of a CronJob includes only the pods of Jobs', async (t) => {
-  const client = { resource: () => ({ get: async () => ({}) }) } as unknown as KubeClient;
+  const items = [
+    { metadata: { name: 'try', ownerReferences: [{ uid: 'c', controller: true }] } },
+    { metadata: { name: 'db-2' } },
+  ];
+  const resource = () => ({ get: async () => ({ metadata: { uid: 'c' } }), list: async () => ({ items }) });
+  const client = { resource } as unknown as KubeClient;
   const { includes } = await scopeOfObject(client, 'cronjob', 'db', 'shop');
-  const includesPodOf = (apiVersion: string, kind: string): boolean | undefined =>
-    includes?.({ metadata: { ownerReferences: [{ apiVersion, kind, name: 'db-16', uid: 'u', controller: true }] } });
+  const includesPodOf = (apiVersion: string, kind: string, name = 'db-16'): boolean | undefined =>
+    includes?.({ metadata: { ownerReferences: [{ apiVersion, kind, name, uid: 'u', controller: true }] } });
   t.equal(includesPodOf('batch/v1', 'Job'), true);
+  t.equal(includesPodOf('batch/v1', 'Job', 'try'), true, 'started by hand');
+  t.equal(includesPodOf('batch/v1', 'Job', 'db-2'), false, 'not of this CronJob');
   t.equal(includesPodOf('apps/v1', 'StatefulSet'), false);
   t.equal(includesPodOf('batch.volcano.sh/v1alpha1', 'Job'), false);
 });

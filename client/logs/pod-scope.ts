@@ -113,7 +113,14 @@ export async function scopeOfObject(
   if (ref === nodes) return { fieldSelector: `spec.nodeName=${escapeValue(name)}` };
   const object = await client.resource<Selecting>(ref).get(name, namespace);
   if (ref === cronJobs) {
-    const isOwn = (job: string): boolean => job.startsWith(`${name}-`) && /^\d+$/.test(job.slice(name.length + 1));
+    // a Job of `kubectl create job --from` can have any name. The names of later Jobs follow the pattern
+    const { items } = await client
+      .resource(jobs, { metadataOnly: true })
+      .list({ namespace })
+      .catch(() => ({ items: [] }));
+    const known = new Map(items.map((job) => [job.metadata?.name, controllerOf(job)?.uid === object.metadata?.uid]));
+    const isOwn = (job: string): boolean =>
+      known.get(job) ?? (job.startsWith(`${name}-`) && /^\d+$/.test(job.slice(name.length + 1)));
     const includes = (pod: Pod): boolean => {
       const owner = controllerOf(pod);
       return owner?.apiVersion === apiVersionOf(jobs) && owner.kind === jobs.kind && isOwn(owner.name);
