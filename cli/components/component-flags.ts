@@ -56,7 +56,7 @@ export const controllerManagerFlags: readonly Flag[] = [
   file('cluster-signing-key-file', 'private key of that CA'),
   time('cluster-signing-duration', '8760h0m0s', 'maximum lifetime of signed certificates'),
   time('node-monitor-grace-period', '40s', 'how long a node may miss heartbeats before it is marked as not ready'),
-  time('node-monitor-period', '5s', 'time between checks of the nodes', 1),
+  time('node-monitor-period', '5s', 'time between checks of the nodes'),
   time(
     'legacy-service-account-token-clean-up-period',
     '8760h0m0s',
@@ -85,7 +85,7 @@ export const cloudControllerManagerFlags: readonly Flag[] = [
   ...nodeRangeFlags,
   toggle('configure-cloud-routes', 'make a route to the pods of each node', true),
   time('node-status-update-frequency', '5m0s', 'how often to ask the provider for the addresses of nodes'),
-  time('node-monitor-period', '5s', 'how often to ask the provider about the machine of a node that is not ready', 1),
+  time('node-monitor-period', '5s', 'how often to ask the provider about the machine of a node that is not ready'),
   time('route-reconciliation-period', '10s', 'time between checks of routes'),
   {
     name: 'leader-elect-resource-name',

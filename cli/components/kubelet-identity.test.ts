@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, relative } from 'node:path';
@@ -50,13 +50,20 @@ async function setup(t: Test, cluster: object = {}) {
   return { folder, issued, start };
 }
 
-void t.test('a kubelet bootstraps again only if its certificate has expired', async (t) => {
+void t.test('a kubelet bootstraps again if its certificate has expired', async (t) => {
   const { folder, issued, start } = await setup(t);
   await start();
   for (const days of [1, -1]) {
     await new CertificateStore(folder, 'kubelet-client').write(await createCa('old', days), 0);
     t.equal((await start()).cert?.startsWith(issued), days < 0);
   }
+});
+
+void t.test('a kubelet bootstraps again after its certificate was deleted', async (t) => {
+  const { folder, issued, start } = await setup(t);
+  await start(join(folder, 'pki'));
+  rmSync(join(folder, 'pki'), { recursive: true });
+  t.ok((await start(join(folder, 'pki'))).cert?.startsWith(issued));
 });
 
 void t.test('a kubelet bootstraps with a relative --cert-dir', async (t) => {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { Log } from '../../base/log.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
@@ -49,6 +50,16 @@ const kubeconfigText = ({ servers, ca, insecureSkipTlsVerify, tlsServerName }: C
 const pairIn = ({ cert, key }: ClientConfig): CertificatePair | undefined =>
   cert === undefined || key === undefined ? undefined : { cert, key };
 
+function isLoadable(kubeconfig: string, log: Log): boolean {
+  try {
+    configFrom(kubeconfig);
+    return true;
+  } catch (error) {
+    log.warn({ error: messageOf(error) }, 'cannot use the kubeconfig; bootstrapping again');
+    return false;
+  }
+}
+
 /**
  * Returns a kubelet's client.
  * If there is no certificate yet, or it has expired, requests one with the credentials of --bootstrap-kubeconfig.
@@ -67,7 +78,7 @@ export async function kubeletClient(
     return { client, parts: [stopsClient(client)] };
   };
   if (bootstrap === undefined && !rotateCertificates) return plainClient();
-  const isNew = !existsSync(path);
+  const isNew = !existsSync(path) || (bootstrap !== undefined && !isLoadable(path, log));
   const store = new CertificateStore(certificateFolder(values), 'kubelet-client');
   const need = { nodeName, use: 'client' } as const;
   const chance = systemRandom.next();
