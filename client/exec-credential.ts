@@ -53,10 +53,12 @@ async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promi
     stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
   const timeoutError = new Error(`${command} did not end within ${programTimeoutMs / 60_000} minutes`);
-  const cancel = startTimer(programTimeoutMs, () => child.emit('error', timeoutError));
+  const late = Promise.withResolvers<never>();
+  const cancel = startTimer(programTimeoutMs, () => late.reject(timeoutError));
   try {
     const tooLong = (): Error => new Error(`${command} printed more than ${outputBytesMax} bytes`);
-    const [output] = await Promise.all([readAtMost(child.stdout, outputBytesMax, tooLong), once(child, 'exit')]);
+    const ended = Promise.all([readAtMost(child.stdout, outputBytesMax, tooLong), once(child, 'exit')]);
+    const [output] = await Promise.race([ended, late.promise]);
     if (child.exitCode === 0) return output.toString();
     throw new Error(`${command} ended with ${child.signalCode ?? `exit code ${child.exitCode}`}`);
   } catch (error) {

@@ -31,7 +31,7 @@ export const requestDeadline =
   (ctx, next) => {
     if (isLongRunning(ctx.info)) return next();
     return new Promise((resolve, reject) => {
-      const limitMs = Math.min(askedMs(ctx.query) ?? timeoutMs, timeoutMs);
+      const limitMs = Math.min(askedMs(ctx.query) ?? timeoutMs, timeoutMs || Infinity);
       const done = next().then(resolve, reject);
       if (limitMs <= 0) return;
       const cancel = systemClock.after(limitMs, () => {

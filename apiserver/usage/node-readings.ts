@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { sleep, type Clock } from '../../base/clock.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
 import { usageBetween, type NodeUsage } from './usage-between.ts';
@@ -42,6 +43,7 @@ interface Known {
  */
 export class NodeReadings {
   readonly #options: NodeReadingsOptions;
+  readonly #limit = pLimit(readersMax);
   readonly #known = new Map<string, Known>();
   readonly #running = new Map<string, Promise<NodeUsage>>();
 
@@ -52,13 +54,7 @@ export class NodeReadings {
   /** Returns the usage of these nodes. If a node's kubelet does not respond, its usage is empty. */
   async of(names: readonly string[]): Promise<ReadonlyMap<string, NodeUsage>> {
     this.#forgetOld();
-    const found = new Map<string, NodeUsage>();
-    const waiting = [...names];
-    const reader = async (): Promise<void> => {
-      for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) found.set(name, await this.#one(name));
-    };
-    await Promise.all(Array.from({ length: Math.min(readersMax, names.length) }, reader));
-    return found;
+    return new Map(await Promise.all(names.map(async (name) => [name, await this.#one(name)] as const)));
   }
 
   #one(name: string): Promise<NodeUsage> {
@@ -79,10 +75,10 @@ export class NodeReadings {
     try {
       let before = known?.reading;
       if (before === undefined) {
-        before = await read(name);
+        before = await this.#limit(read, name);
         await sleep(firstWindowMs, clock);
       }
-      const reading = await read(name);
+      const reading = await this.#limit(read, name);
       const usage = usageBetween(before, reading);
       this.#known.set(name, { askedMs, reading, usage });
       return usage;

@@ -17,5 +17,7 @@ void t.test('fieldChanges lists changed fields, and identifies list items by the
     'more: none → 0',
   ]);
   t.match(fieldChanges({ a: 'x'.repeat(500) }, {}), [/^a: "x{79}… → none$/]);
+  const env = [{ name: 'a' }, { name: 'b' }];
+  t.strictSame(fieldChanges({ env }, { env: env.toReversed() }), ['env: order [a][b] → [b][a]']);
   t.end();
 });

@@ -38,5 +38,10 @@ export function fieldChanges(before: unknown, after: unknown, path = ''): string
   const [old, now] = [before, after].map((value) => (Array.isArray(value) ? keyed(value) : value));
   if (!isObject(old) || !isObject(now)) return [`${path}: ${textOf(before)} → ${textOf(after)}`];
   const fields = new Set([...Object.keys(old), ...Object.keys(now)]);
-  return [...fields].flatMap((field) => fieldChanges(getOwn(old, field), getOwn(now, field), joined(path, field)));
+  const lines = [...fields].flatMap((field) =>
+    fieldChanges(getOwn(old, field), getOwn(now, field), joined(path, field)),
+  );
+  const [oldOrder, newOrder] = [old, now].map((items) => Object.keys(items).join(''));
+  const isReordered = lines.length === 0 && Array.isArray(after) && oldOrder !== newOrder;
+  return isReordered ? [`${path}: order ${oldOrder} → ${newOrder}`] : lines;
 }

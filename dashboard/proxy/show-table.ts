@@ -15,6 +15,8 @@ import { TableList, type TableSource } from './table-list.ts';
  */
 const quietMsMin = 100;
 const quietFactor = 8;
+/** A send also takes long if the tab has stalled. */
+const quietMsMax = 5000;
 const windowRowsMax = 1000;
 
 /**
@@ -132,7 +134,8 @@ export const showTable =
         const window = view.window();
         if (window === undefined) continue;
         await send(window);
-        await view.asked.wait(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
+        const tookMs = systemClock.monotonicMs() - began;
+        await view.asked.wait(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
       }
     } finally {
       view.stop();
